@@ -40,7 +40,8 @@ final class MySqlServer extends DatabaseServer {
 
     /** Starts MariaDB. The test is skipped if it is not installed. */
     static MySqlServer mariaDb() {
-        assumeTrue(isInstalled("mariadbd") && isInstalled("mariadb-install-db"), "MariaDB is not installed");
+        // mariadb-install-db calls my_print_defaults, which Debian has in mariadb-client-core
+        assumeTrue(isInstalled("mariadbd") && isInstalled("mariadb-install-db") && isInstalled("my_print_defaults"), "MariaDB is not installed");
         return create("mariadbd", "jdbc:mariadb", List.of("mariadb-install-db", "--no-defaults", "--skip-test-db"));
     }
 
