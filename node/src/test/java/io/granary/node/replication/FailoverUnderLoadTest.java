@@ -151,11 +151,15 @@ class FailoverUnderLoadTest {
                 return primary.info("replication").get("slave0").contains("state=online");
             });
             assertThat(primary.text("FAILOVER", "TO", "127.0.0.1", Integer.toString(stubborn.port()))).isEqualTo("OK");
-            await().until(() -> {
+            // the primary may end the connection before the test sees the line
+            await().ignoreExceptionsInstanceOf(UncheckedIOException.class).until(() -> {
+                if (primary.log().contains("aborted: Failover target rejected psync request")) {
+                    return true;
+                }
                 // a Redis replica does the same: its offset does not include the REPLCONF GETACK request itself
                 long asked = Long.parseLong(primary.info("replication").get("master_repl_offset"));
                 replica.request("REPLCONF", "ACK", Long.toString(asked - QUESTION_BYTES));
-                return primary.log().contains("aborted: Failover target rejected psync request");
+                return false;
             });
             await().until(() -> primary.text("SET", "a", "b").equals("OK"));
             assertThat(primary.info("replication")).containsEntry("role", "master")

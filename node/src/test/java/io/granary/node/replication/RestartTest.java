@@ -45,7 +45,8 @@ class RestartTest {
                 replica.awaitLink();
                 fill(primary, "while");
                 replica.awaitSame(primary);
-                assertThat(replica.text("SAVE")).isEqualTo("OK");
+                // the save that follows a full sync may not have ended
+                await().until(() -> replica.text("SAVE").equals("OK"));
             }
             fill(primary, "after");
             try (Peer replica = startHere("--replicaof", "127.0.0.1 " + primary.port())) {

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KeysFoundByScriptsTest {
 
     private static final int SCRIPTS = 15;
+    private static final int SCRIPTS_MAX = 150;
     private static final int CLIENTS = 4;
 
     private static LiveServer cluster() {
@@ -36,15 +37,17 @@ class KeysFoundByScriptsTest {
             List<List<String>> replies = IntStream.range(0, CLIENTS).<List<String>>mapToObj(_ -> new ArrayList<>()).toList();
             List<Thread> threads = IntStream.range(0, CLIENTS).mapToObj(i -> Thread.ofPlatform().daemon().start(() -> {
                 try (Wire client = Wire.to(node)) {
-                    for (int n = 0; n < SCRIPTS; n++) {
-                        replies.get(i).add(client.ask("EVAL", script, "1", "key:" + i));
+                    // a client gets through in a third of its attempts
+                    List<String> own = replies.get(i);
+                    while (own.size() < SCRIPTS || own.size() < SCRIPTS_MAX && !own.contains("\"done\"")) {
+                        own.add(client.ask("EVAL", script, "1", "key:" + i));
                     }
                 }
             })).toList();
             for (Thread thread : threads) {
                 thread.join();
             }
-            assertThat(replies).allSatisfy(each -> assertThat(each).hasSize(SCRIPTS).contains("\"done\"")
+            assertThat(replies).allSatisfy(each -> assertThat(each).contains("\"done\"")
                     .allSatisfy(reply -> assertThat(reply).matches("\"done\"|\\(error\\) .* is in use by another script.*")));
         }
     }

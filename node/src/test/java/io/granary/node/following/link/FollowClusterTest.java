@@ -134,6 +134,9 @@ class FollowClusterTest {
                     "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", Integer.toString(last), "NODE", target.id().hex()).text()).isEqualTo("OK"));
             await().atMost(LONG).untilAsserted(() -> assertThat(target.view().isMine(0))
                     .as("%s", owner.ask("CLUSTER", "GETSLOTMIGRATIONS")).isTrue());
+            // until it knows this, the old owner does not take the slots back
+            await().atMost(LONG).untilAsserted(() -> assertThat(owner.ask("CLUSTER", "GETSLOTMIGRATIONS").items().getFirst().toString())
+                    .contains("success"));
         }
     }
 
