@@ -88,16 +88,6 @@ public abstract class Activation {
         return null;
     }
 
-    /** The object that {@link #remember} has stored for the present place in the code, or null. */
-    public Object remembered() {
-        return null;
-    }
-
-    /** Stores an object for the next call from the same place in the code. All engines may read it, so it must be immutable. */
-    public void remember(Object unchangeable) {
-        // Only Lua code has places where an object can be stored.
-    }
-
     /** The position as the beginning of an error message, such as {@code user_script:1: }. It is empty for Java code. */
     public final String where() {
         return line() > 0 ? ChunkName.display(source()) + ":" + line() + ": " : "";

@@ -131,22 +131,6 @@ public final class Call extends Activation {
         return isNil(number) ? otherwise : index(number);
     }
 
-    // ---- the place in the script that calls
-
-    /**
-     * The object that {@link #remember} has stored for this place of the script, or null. For example, a function can store the
-     * result of a look-up there.
-     */
-    @Override
-    public Object remembered() {
-        return caller.remembered();
-    }
-
-    @Override
-    public void remember(Object unchangeable) {
-        caller.remember(unchangeable);
-    }
-
     // ---- errors
 
     /** An error whose message begins with the position of the caller, as with {@code luaL_error}. */

@@ -127,21 +127,6 @@ class LuaEngineTest {
     }
 
     @Test
-    void aFunctionCanRememberSomethingAtEachPlaceThatCallsIt() {
-        LuaEngine engine = new LuaEngine(new ScriptRunner.Host());
-        LuaTable globals = engine.newGlobals();
-        globals.set("once", new JavaFunction(call -> {
-            if (call.remembered() == null) {
-                call.remember(call.get(1));
-            }
-            return call.remembered();
-        }));
-        Chunk chunk = Chunk.parse(LuaString.of("local r = {} for i = 1, 2 do r[#r + 1] = once(i) r[#r + 1] = once(i + 5) end "
-                + "return table.concat(r, ' ')"), "@user_script");
-        assertEquals(LuaString.of("1 6 1 6"), engine.run(chunk.toFunction(globals)));
-    }
-
-    @Test
     void whatAScriptDoesToTheGlobalsOfTheEngineEndsWithIt() {
         LuaEngine engine = new LuaEngine(new ScriptRunner.Host());
         LuaTable globals = engine.newGlobals();

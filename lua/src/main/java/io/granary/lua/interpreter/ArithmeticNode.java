@@ -5,16 +5,15 @@ import io.granary.lua.Metamethod;
 import io.granary.lua.Operations;
 
 /** An operation on two numbers. */
-abstract class ArithmeticNode extends ExpressionNode implements Site {
+abstract class ArithmeticNode extends ExpressionSite {
 
     final ExpressionNode left;
     final ExpressionNode right;
-    private final int line;
 
     ArithmeticNode(ExpressionNode left, ExpressionNode right, int line) {
+        super(line);
         this.left = left;
         this.right = right;
-        this.line = line;
     }
 
     abstract Metamethod event();
@@ -35,11 +34,6 @@ abstract class ArithmeticNode extends ExpressionNode implements Site {
         frame.value = Double.isNaN(b) ? operate(frame, a, frame.value)
                 : (Object) Arithmetic.nan(a, b);
         return frame.toNumber(frame.value);
-    }
-
-    @Override
-    public final int line() {
-        return line;
     }
 
     static final class Add extends ArithmeticNode {
@@ -162,14 +156,13 @@ abstract class ArithmeticNode extends ExpressionNode implements Site {
     }
 
     /** The unary minus. */
-    static final class Negate extends ExpressionNode implements Site {
+    static final class Negate extends ExpressionSite {
 
         private final ExpressionNode operand;
-        private final int line;
 
         Negate(ExpressionNode operand, int line) {
+            super(line);
             this.operand = operand;
-            this.line = line;
         }
 
         @Override
@@ -182,11 +175,6 @@ abstract class ArithmeticNode extends ExpressionNode implements Site {
             double value = operand.number(frame);
             return Double.isNaN(value) ? frame.toNumber(Operations.negate(frame.at(this), operand.name(), frame.value))
                     : -value;
-        }
-
-        @Override
-        public int line() {
-            return line;
         }
     }
 }

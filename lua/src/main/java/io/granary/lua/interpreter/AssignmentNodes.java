@@ -151,16 +151,15 @@ final class AssignmentNodes {
         }
     }
 
-    static final class SetGlobal extends StatementNode implements Site {
+    static final class SetGlobal extends StatementSite {
 
         private final LuaString name;
         private final ExpressionNode value;
-        private final int line;
 
         SetGlobal(LuaString name, ExpressionNode value, int line) {
+            super(line);
             this.name = name;
             this.value = value;
-            this.line = line;
         }
 
         @Override
@@ -169,26 +168,20 @@ final class AssignmentNodes {
             Operations.setIndex(frame.at(this), null, frame.closure.environment(), name, result);
             return NORMAL;
         }
-
-        @Override
-        public int line() {
-            return line;
-        }
     }
 
     /** {@code object[key] = value}. */
-    static final class SetIndex extends StatementNode implements Site {
+    static final class SetIndex extends StatementSite {
 
         private final ExpressionNode object;
         private final ExpressionNode key;
         private final ExpressionNode value;
-        private final int line;
 
         SetIndex(ExpressionNode object, ExpressionNode key, ExpressionNode value, int line) {
+            super(line);
             this.object = object;
             this.key = key;
             this.value = value;
-            this.line = line;
         }
 
         @Override
@@ -201,11 +194,6 @@ final class AssignmentNodes {
                 Operations.setIndex(frame.at(this), object.name(), into, Double.isNaN(index) ? field : (Object) index, result);
             }
             return NORMAL;
-        }
-
-        @Override
-        public int line() {
-            return line;
         }
     }
 }

@@ -6,20 +6,13 @@ import io.granary.lua.Results;
 import io.granary.lua.VariableName;
 
 /** A function call. Calls with few arguments have separate classes, so that they need no array. */
-abstract class CallNode extends ExpressionNode implements Site {
+abstract class CallNode extends ExpressionSite {
 
     final ExpressionNode function;
-    private final int line;
-
-    /**
-     * This field is written without synchronization. Another thread may miss the new object, but never sees an incomplete one,
-     * because the object is immutable.
-     */
-    private Object remembered;
 
     CallNode(ExpressionNode function, int line) {
+        super(line);
         this.function = function;
-        this.line = line;
     }
 
     static CallNode of(ExpressionNode function, ExpressionNode[] arguments, int line) {
@@ -48,21 +41,6 @@ abstract class CallNode extends ExpressionNode implements Site {
     @Override
     final boolean isOpen() {
         return true;
-    }
-
-    @Override
-    public final int line() {
-        return line;
-    }
-
-    @Override
-    public final Object remembered() {
-        return remembered;
-    }
-
-    @Override
-    public final void remember(Object unchangeable) {
-        remembered = unchangeable;
     }
 
     @Override

@@ -4,16 +4,15 @@ import io.granary.lua.LuaString;
 import io.granary.lua.Operations;
 
 /** A comparison of two values. */
-abstract class ComparisonNode extends ExpressionNode implements Site {
+abstract class ComparisonNode extends ExpressionSite {
 
     final ExpressionNode left;
     final ExpressionNode right;
-    private final int line;
 
     ComparisonNode(ExpressionNode left, ExpressionNode right, int line) {
+        super(line);
         this.left = left;
         this.right = right;
-        this.line = line;
     }
 
     @Override
@@ -22,11 +21,6 @@ abstract class ComparisonNode extends ExpressionNode implements Site {
     @Override
     final Object evaluate(Frame frame) {
         return test(frame);
-    }
-
-    @Override
-    public final int line() {
-        return line;
     }
 
     /** An order comparison of numbers, strings, or values with metamethods. */

@@ -107,7 +107,18 @@ final class ControlNodes {
         }
     }
 
-    /** Returns the results of a call. If the callee is a Lua function, its call replaces the present one. */
+    /** Ends a function with the results of a call. If the callee is a Lua function, its call replaces the present one. */
+    private static int returnResults(Frame frame, Site call, Object callee, Object[] arguments) {
+        if (callee instanceof Closure closure) {
+            frame.value = new Closure.TailCall(closure, arguments);
+            return StatementNode.REPLACE;
+        }
+        frame.value = callee instanceof LuaFunction function ? function.call(frame.at(call), arguments)
+                : Operations.call(frame.at(call), call.called(), callee, arguments);
+        return StatementNode.RETURN;
+    }
+
+    /** Returns the results of a call. */
     static final class ReturnCall extends StatementNode {
 
         private final CallNode call;
@@ -120,13 +131,7 @@ final class ControlNodes {
         int execute(Frame frame) {
             Object callee = call.function.value(frame);
             Object[] arguments = call.arguments(frame);
-            if (callee instanceof Closure closure) {
-                frame.value = new Closure.TailCall(closure, arguments);
-                return REPLACE;
-            }
-            frame.value = callee instanceof LuaFunction function ? function.call(frame.at(call), arguments)
-                    : Operations.call(frame.at(call), call.called(), callee, arguments);
-            return RETURN;
+            return returnResults(frame, call, callee, arguments);
         }
     }
 
@@ -144,13 +149,7 @@ final class ControlNodes {
             Object self = call.self(frame);
             Object callee = call.method(frame, self);
             Object[] arguments = call.arguments(frame, self);
-            if (callee instanceof Closure closure) {
-                frame.value = new Closure.TailCall(closure, arguments);
-                return REPLACE;
-            }
-            frame.value = callee instanceof LuaFunction function ? function.call(frame.at(call), arguments)
-                    : Operations.call(frame.at(call), call.called(), callee, arguments);
-            return RETURN;
+            return returnResults(frame, call, callee, arguments);
         }
     }
 }

@@ -29,7 +29,6 @@ abstract class ExpressionNode {
         return slot == wanted;
     }
 
-    /** The value. */
     final Object value(Frame frame) {
         return slot >= 0 ? frame.slots[slot] : evaluate(frame);
     }

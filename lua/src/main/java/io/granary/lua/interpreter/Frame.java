@@ -69,18 +69,6 @@ final class Frame extends Activation {
         return site == null ? null : site.called();
     }
 
-    @Override
-    public Object remembered() {
-        return site == null ? null : site.remembered();
-    }
-
-    @Override
-    public void remember(Object unchangeable) {
-        if (site != null) {
-            site.remember(unchangeable);
-        }
-    }
-
     /**
      * Converts a value into an operand for an operation on numbers. If it is not a number, returns NaN and stores the value in
      * {@link #value}.

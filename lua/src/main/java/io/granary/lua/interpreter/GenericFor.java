@@ -13,20 +13,19 @@ import io.granary.lua.VariableName;
  * {@code for a, b in iterator, state, control do}. Loops over {@code pairs} and {@code ipairs} walk through the table without
  * calling the iterator.
  */
-final class GenericFor extends StatementNode implements Site {
+final class GenericFor extends StatementSite {
 
     private final int[] slots;
     private final boolean[] captured;
     private final ListNode values;
     private final StatementNode body;
-    private final int line;
 
     GenericFor(int[] slots, boolean[] captured, ListNode values, StatementNode body, int line) {
+        super(line);
         this.slots = slots;
         this.captured = captured;
         this.values = values;
         this.body = body;
-        this.line = line;
     }
 
     @Override
@@ -124,11 +123,6 @@ final class GenericFor extends StatementNode implements Site {
                 return outcome;
             }
         }
-    }
-
-    @Override
-    public int line() {
-        return line;
     }
 
     /** The name of the variable in which Lua stores the iterator. */

@@ -6,18 +6,17 @@ import io.granary.lua.Operations;
 import io.granary.lua.VariableName;
 
 /** Reads a field of a table: {@code object[key]}. */
-class IndexNode extends ExpressionNode implements Site {
+class IndexNode extends ExpressionSite {
 
     private static final String UNKNOWN = "?";
 
     final ExpressionNode object;
     private final ExpressionNode key;
-    private final int line;
 
     IndexNode(ExpressionNode object, ExpressionNode key, int line) {
+        super(line);
         this.object = object;
         this.key = key;
-        this.line = line;
     }
 
     @Override
@@ -44,11 +43,6 @@ class IndexNode extends ExpressionNode implements Site {
             }
         }
         return Operations.index(frame.at(this), object.name(), from, field);
-    }
-
-    @Override
-    public int line() {
-        return line;
     }
 
     @Override

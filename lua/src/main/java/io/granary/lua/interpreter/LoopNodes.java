@@ -7,21 +7,15 @@ final class LoopNodes {
 
     private LoopNodes() {}
 
-    static final class While extends StatementNode implements Site {
+    static final class While extends StatementSite {
 
         private final ExpressionNode condition;
         private final StatementNode body;
-        private final int line;
 
         While(ExpressionNode condition, StatementNode body, int line) {
+            super(line);
             this.condition = condition;
             this.body = body;
-            this.line = line;
-        }
-
-        @Override
-        public int line() {
-            return line;
         }
 
         @Override
@@ -37,21 +31,15 @@ final class LoopNodes {
         }
     }
 
-    static final class Repeat extends StatementNode implements Site {
+    static final class Repeat extends StatementSite {
 
         private final StatementNode body;
         private final ExpressionNode condition;
-        private final int line;
 
         Repeat(StatementNode body, ExpressionNode condition, int line) {
+            super(line);
             this.body = body;
             this.condition = condition;
-            this.line = line;
-        }
-
-        @Override
-        public int line() {
-            return line;
         }
 
         @Override
@@ -67,7 +55,7 @@ final class LoopNodes {
         }
     }
 
-    static final class NumericFor extends StatementNode implements Site {
+    static final class NumericFor extends StatementSite {
 
         /** The number of iterations that are counted together. */
         private static final int ROUNDS_PER_COUNT = 16;
@@ -78,17 +66,16 @@ final class LoopNodes {
         private final ExpressionNode limit;
         private final ExpressionNode step;
         private final StatementNode body;
-        private final int line;
 
         NumericFor(int slot, boolean captured, ExpressionNode start, ExpressionNode limit, ExpressionNode step,
                 StatementNode body, int line) {
+            super(line);
             this.slot = slot;
             this.captured = captured;
             this.start = start;
             this.limit = limit;
             this.step = step;
             this.body = body;
-            this.line = line;
         }
 
         @Override
@@ -128,11 +115,6 @@ final class LoopNodes {
                 throw frame.at(this).fail("'for' " + what + " must be a number");
             }
             return number;
-        }
-
-        @Override
-        public int line() {
-            return line;
         }
     }
 }

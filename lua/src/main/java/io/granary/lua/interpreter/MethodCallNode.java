@@ -8,7 +8,7 @@ import io.granary.lua.Results;
 import io.granary.lua.VariableName;
 
 /** A method call {@code object:name(...)}. The object is passed as the first argument. */
-final class MethodCallNode extends ExpressionNode implements Site {
+final class MethodCallNode extends ExpressionSite {
 
     private final ExpressionNode object;
     private final LuaString name;
@@ -19,15 +19,14 @@ final class MethodCallNode extends ExpressionNode implements Site {
 
     /** The operation that finds the method. An error there may have another line than an error of the call. */
     private final Site lookup;
-    private final int line;
 
     MethodCallNode(ExpressionNode object, LuaString name, ExpressionNode[] arguments, int nameLine, int line) {
+        super(line);
         this.object = object;
         this.name = name;
         this.arguments = new ListNode(arguments);
         this.single = arguments.length == 1 && !arguments[0].isOpen() ? arguments[0] : null;
         this.lookup = () -> nameLine;
-        this.line = line;
     }
 
     @Override
@@ -73,11 +72,6 @@ final class MethodCallNode extends ExpressionNode implements Site {
     @Override
     boolean isOpen() {
         return true;
-    }
-
-    @Override
-    public int line() {
-        return line;
     }
 
     @Override

@@ -7,16 +7,15 @@ import io.granary.lua.Operations;
  * {@code a, b.c = x, y}. The tables and keys are evaluated first, then the values. The values are assigned from the last to the
  * first.
  */
-final class MultipleAssignment extends StatementNode implements Site {
+final class MultipleAssignment extends StatementSite {
 
     private final Target[] targets;
     private final ListNode values;
-    private final int line;
 
     MultipleAssignment(Target[] targets, ListNode values, int line) {
+        super(line);
         this.targets = targets;
         this.values = values;
-        this.line = line;
     }
 
     /** A variable or field that gets one of the values. */
@@ -54,10 +53,5 @@ final class MultipleAssignment extends StatementNode implements Site {
             }
         }
         return NORMAL;
-    }
-
-    @Override
-    public int line() {
-        return line;
     }
 }

@@ -11,13 +11,4 @@ interface Site {
     default VariableName called() {
         return null;
     }
-
-    /** The object that the called function has stored here, or null. */
-    default Object remembered() {
-        return null;
-    }
-
-    default void remember(Object unchangeable) {
-        // Only calls can store an object.
-    }
 }

@@ -12,14 +12,13 @@ final class StringNodes {
 
     private StringNodes() {}
 
-    static final class Length extends ExpressionNode implements Site {
+    static final class Length extends ExpressionSite {
 
         private final ExpressionNode operand;
-        private final int line;
 
         Length(ExpressionNode operand, int line) {
+            super(line);
             this.operand = operand;
-            this.line = line;
         }
 
         @Override
@@ -33,21 +32,15 @@ final class StringNodes {
             return value instanceof LuaTable table ? table.length()
                     : frame.toNumber(Operations.length(frame.at(this), operand.name(), value));
         }
-
-        @Override
-        public int line() {
-            return line;
-        }
     }
 
-    static final class Concatenation extends ExpressionNode implements Site {
+    static final class Concatenation extends ExpressionSite {
 
         private final ExpressionNode[] operands;
-        private final int line;
 
         Concatenation(ExpressionNode[] operands, int line) {
+            super(line);
             this.operands = operands;
-            this.line = line;
         }
 
         @Override
@@ -121,11 +114,6 @@ final class StringNodes {
                 throw Operations.typeError(frame, "concatenate", operands[wrong].name(), values[wrong]);
             }
             return Operations.concatenate(frame, a, b);
-        }
-
-        @Override
-        public int line() {
-            return line;
         }
     }
 }

@@ -112,14 +112,13 @@ final class VariableNodes {
         }
     }
 
-    static final class Global extends ExpressionNode implements Site {
+    static final class Global extends ExpressionSite {
 
         private final LuaString name;
-        private final int line;
 
         Global(LuaString name, int line) {
+            super(line);
             this.name = name;
-            this.line = line;
         }
 
         @Override
@@ -136,11 +135,6 @@ final class VariableNodes {
         @Override
         VariableName name() {
             return new VariableName("global", name.toString());
-        }
-
-        @Override
-        public int line() {
-            return line;
         }
     }
 
