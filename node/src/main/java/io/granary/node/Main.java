@@ -5,7 +5,6 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.process.ServerProcess;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
-import io.granary.node.system.Clock;
 import java.security.Security;
 
 /** The command {@code granary-server}. */
@@ -26,7 +25,7 @@ public final class Main {
 
     private static Node node(Configuration configuration, NodeLog log, Shutdown shutdown) throws StartFailure {
         try {
-            return new Node(configuration, log, Clock.SYSTEM, shutdown);
+            return new Node(configuration, log, Surroundings.MACHINE, shutdown);
         } catch (IllegalArgumentException e) {
             throw new StartFailure(e.getMessage());
         }

@@ -43,7 +43,6 @@ import io.granary.node.standalone.StandaloneCommands;
 import io.granary.node.standalone.StandaloneEntrance;
 import io.granary.node.standalone.StandaloneServers;
 import io.granary.node.standalone.StandaloneSessions;
-import io.granary.node.system.Clock;
 import io.granary.node.system.Machine;
 import io.granary.node.undo.FlushUndo;
 import io.granary.node.undo.MovedKeys;
@@ -104,14 +103,9 @@ public final class Node implements Server {
     private final LinkReports linkReports;
 
     /** {@code shutdown} is told when a client, or a fault of our own, ends the node. */
-    public Node(Configuration configuration, NodeLog log, Clock clock, Shutdown shutdown) {
-        this(configuration, log, Surroundings.MACHINE.with(clock), shutdown);
-    }
-
-    /** Creates a node in other surroundings than those of its machine. */
     public Node(Configuration configuration, NodeLog log, Surroundings surroundings, Shutdown shutdown) {
         base = Foundation.of(configuration, surroundings, log, shutdown, condition, this::halt);
-        storage = new Storage(base, this::allocator);
+        storage = Storage.of(base, this::allocator);
         clients = Clients.of(base, storage, this::table);
         peers = new Peers(base, storage, clients, this::loops);
         copies = Copies.of(base, storage, clients, peers, this);

@@ -114,18 +114,18 @@ final class Observability {
                 new ReplicationSection(
                         copies.replication(), copies.replicas(), copies.failover(), configuration.number("repl-backlog-size")),
                 new CpuSection(),
-                new SmallSections.Modules(),
+                SmallSections.modules(),
                 commands.calls(),
                 commands.errors(),
                 commands.latencies(),
-                new SmallSections.Cluster(facts.clustered()),
-                new SmallSections.Databases(
+                SmallSections.cluster(facts.clustered()),
+                SmallSections.databases(
                         keyspace, storage.expiry(), server < 0 ? 0 : StandaloneDatabases.firstOfServer(server)),
-                new SmallSections.Debug(statistics),
+                SmallSections.debug(statistics),
                 new TlsSection(base.tls(), base.clock()),
-                new SmallSections.Lease(services.lease()),
+                SmallSections.lease(services.lease()),
                 node.moves().migrations().section(),
-                new SmallSections.Jvm());
+                SmallSections.jvm());
     }
 
     private int clusterLinks() {

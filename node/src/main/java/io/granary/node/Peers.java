@@ -38,8 +38,8 @@ final class Peers {
         NodeLog log = base.log();
         Keyspace keyspace = storage.keyspace();
         protection = new PeerProtection(
-                configuration, () -> !clients.access().users().defaultUser().rules().nopass(), surroundings.isPublic(), this::view,
-                this::isSeed);
+                configuration.flag("protected-peers"), () -> !clients.access().users().defaultUser().rules().nopass(),
+                surroundings.isPublic(), this::view, this::isSeed);
         changes = new OwnChanges(base.condition());
         cluster = new Cluster(
                 configuration, keyspace, storage.propagation(), changes, surroundings.disk(), base.random().split(), clock,

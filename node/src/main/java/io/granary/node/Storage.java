@@ -23,8 +23,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The storage of a node: its data outside the heap, the replication log, and what refuses or delays writes to them. The node closes the
  * storage last, when no thread reads it any more.
+ *
+ * @param expiry removes expired keys
+ * @param history the replication log
+ * @param propagation where changes are told: to the log, and to moves of slots
+ * @param memoryGuard keeps the data below its limits
+ * @param pauseBarrier waits for the writes that began before a pause
+ * @param sourceVersion the highest version of a change for a source that the data or the log have had
  */
-final class Storage implements AutoCloseable {
+record Storage(
+        NativeMemory memory, Keyspace keyspace, ActiveExpiry expiry, ReplicationLog history, Propagation propagation, MemoryGuard memoryGuard,
+        PauseBarrier pauseBarrier, AtomicLong sourceVersion) implements AutoCloseable {
 
     /** Stripes of locks in a cluster: many more than there are cores, so that two loops seldom want the same. */
     private static final int STRIPES = 1024;
@@ -35,34 +44,27 @@ final class Storage implements AutoCloseable {
     private static final int LIMIT_SHARE = 4;
     private static final int RESERVE_SHARE = 5;
 
-    private final NativeMemory memory;
-    private final Keyspace keyspace;
-    private final ActiveExpiry expiry;
-    private final ReplicationLog history;
-    private final Propagation propagation;
-    private final MemoryGuard memoryGuard;
-    private final PauseBarrier pauseBarrier;
-    private final AtomicLong sourceVersion = new AtomicLong();
-
     /** @param allocator of the log's blocks, asked for with the first of them */
-    Storage(Foundation base, Supplier<ByteBufAllocator> allocator) {
+    static Storage of(Foundation base, Supplier<ByteBufAllocator> allocator) {
         Configuration configuration = base.configuration();
         KeyHash hash = new KeyHash(base.random().nextLong(), base.random().nextLong(), base.random().nextLong());
         boolean clustered = configuration.flag("cluster-enabled").value();
-        memory = NativeMemory.reserve(reservedBytes(configuration), MemoryOptions.DEFAULT);
+        NativeMemory memory = NativeMemory.reserve(reservedBytes(configuration), MemoryOptions.DEFAULT);
         int databases = clustered
                 ? DatabaseNumbers.countInCluster(configuration.number("cluster-databases").intValue())
                 : configuration.number("databases").intValue();
-        keyspace = new Keyspace(memory, hash, databases, clustered, clustered ? STRIPES : 1);
-        expiry = new ActiveExpiry(keyspace, base.condition()::removesExpired, configuration.number("active-expire-effort")::intValue);
-        history = new ReplicationLog(
+        Keyspace keyspace = new Keyspace(memory, hash, databases, clustered, clustered ? STRIPES : 1);
+        ActiveExpiry expiry = new ActiveExpiry(
+                keyspace, base.condition()::removesExpired, configuration.number("active-expire-effort")::intValue);
+        ReplicationLog history = new ReplicationLog(
                 allocator, configuration.number("repl-backlog-size")::value, ReplicationIds.of(base.facts().replicationId()), clustered);
-        propagation = new Propagation(history);
+        Propagation propagation = new Propagation(history);
         history.onActivity(propagation::historyChanged);
-        memoryGuard = new MemoryGuard(
-                keyspace, limitMax(), base.clock(), base.random().split(), base.condition(), propagation, configuration);
+        MemoryGuard memoryGuard = new MemoryGuard(
+                keyspace, limitMax(memory), base.clock(), base.random().split(), base.condition(), propagation, configuration);
         MemoryAdvice.follow(configuration.number("maxmemory"), base.log());
-        pauseBarrier = new PauseBarrier(keyspace);
+        return new Storage(
+                memory, keyspace, expiry, history, propagation, memoryGuard, new PauseBarrier(keyspace), new AtomicLong());
     }
 
     /**
@@ -80,46 +82,8 @@ final class Storage implements AutoCloseable {
     }
 
     /** The highest {@code maxmemory} that has an effect, in bytes. */
-    private long limitMax() {
+    private static long limitMax(NativeMemory memory) {
         return memory.size() / RESERVE_SHARE * LIMIT_SHARE;
-    }
-
-    NativeMemory memory() {
-        return memory;
-    }
-
-    /** The highest version of a change for a source that the data or the log have had. */
-    AtomicLong sourceVersion() {
-        return sourceVersion;
-    }
-
-    Keyspace keyspace() {
-        return keyspace;
-    }
-
-    /** Removes expired keys. */
-    ActiveExpiry expiry() {
-        return expiry;
-    }
-
-    /** The replication log. */
-    ReplicationLog history() {
-        return history;
-    }
-
-    /** Where changes are told: to the log, and to moves of slots. */
-    Propagation propagation() {
-        return propagation;
-    }
-
-    /** Keeps the data below its limits. */
-    MemoryGuard memoryGuard() {
-        return memoryGuard;
-    }
-
-    /** Waits for the writes that began before a pause. */
-    PauseBarrier pauseBarrier() {
-        return pauseBarrier;
     }
 
     /** Where the history stands, as a snapshot keeps it, or null; asked with all slots locked. */

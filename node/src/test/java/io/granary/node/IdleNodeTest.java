@@ -7,7 +7,6 @@ import io.granary.node.config.Configuration;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
-import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.nio.file.Path;
@@ -40,7 +39,7 @@ final class IdleNodeTest {
     void start() throws Exception {
         int port = NodePorts.next();
         node = new Node(Configuration.of("--bind", "127.0.0.1", "--port", Integer.toString(port), "--dir", folder.toString(), "--save", ""),
-                NodeLog.silent(), Clock.SYSTEM, new Shutdown());
+                NodeLog.silent(), Surroundings.MACHINE, new Shutdown());
         node.start();
         client = Connection.to(port);
     }

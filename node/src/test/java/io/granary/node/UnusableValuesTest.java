@@ -7,7 +7,6 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
-import io.granary.node.system.Clock;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,7 +44,7 @@ final class UnusableValuesTest {
         try {
             Configuration configuration = Configuration.of("--bind", "127.0.0.1", "--port", Integer.toString(NodePorts.next()),
                     "--dir", folder.toString(), "--cluster-enabled", "yes", "--" + directive, value);
-            node = new Node(configuration, NodeLog.silent(), Clock.SYSTEM, new Shutdown());
+            node = new Node(configuration, NodeLog.silent(), Surroundings.MACHINE, new Shutdown());
             node.start();
             return "accepted";
         } catch (StartFailure refused) {

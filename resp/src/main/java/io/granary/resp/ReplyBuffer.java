@@ -286,13 +286,6 @@ public final class ReplyBuffer implements AutoCloseable {
         }
     }
 
-    /** Returns the chunk of an empty buffer to the pool until the next reply. This saves memory for idle clients. */
-    public void idle() {
-        if (size() == 0) {
-            close();
-        }
-    }
-
     /** Releases all memory. Data that were not sent are lost. */
     @Override
     public void close() {

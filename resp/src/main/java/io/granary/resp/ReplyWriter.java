@@ -89,12 +89,10 @@ public final class ReplyWriter {
         return lastError;
     }
 
-    /** {@code +OK}. */
     public void ok() {
         shortLine(OK, 5);
     }
 
-    /** {@code +PONG}. */
     public void pong() {
         shortLine(PONG, 7);
     }
@@ -146,7 +144,6 @@ public final class ReplyWriter {
         }
     }
 
-    /** An integer as a bulk string. */
     public void bulkInteger(long value) {
         out.ensure(2 * INTEGER_LINE_BYTES);
         ready('$', Decimal.length(value));

@@ -66,17 +66,6 @@ class ReplyBufferTest {
     }
 
     @Test
-    void anIdleBufferGivesItsChunkBackUnlessBytesWait() {
-        put("waiting");
-        buffer.idle();
-        assertThat(Written.drain(buffer)).isEqualTo("waiting");
-        buffer.idle();
-        assertThat(allocator.metric().usedDirectMemory()).isZero();
-        put("again");
-        assertThat(Written.drain(buffer)).isEqualTo("again");
-    }
-
-    @Test
     void rewindForgetsWhatCameAfterTheMark() {
         put("kept");
         long mark = buffer.mark();

@@ -26,7 +26,6 @@ enum ColumnKind {
     /** The geometric types of PostgreSQL. */
     private static final Set<String> GEOMETRIC = Set.of("point", "line", "lseg", "box", "path", "polygon", "circle");
 
-    /** The kind of a column of a result. */
     static ColumnKind of(ResultSetMetaData columns, int column, Database database) throws SQLException {
         int type = columns.getColumnType(column);
         if (database.isMySql() && columns.getColumnTypeName(column).equalsIgnoreCase("BIT")) {

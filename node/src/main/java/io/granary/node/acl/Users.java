@@ -90,7 +90,6 @@ public final class Users {
         return rules.enabled() && rules.nopass();
     }
 
-    /** The user of this name, or null. */
     public @Nullable User find(String name) {
         return byName.get(name);
     }

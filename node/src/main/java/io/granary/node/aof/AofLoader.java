@@ -22,9 +22,12 @@ import io.granary.persistence.disk.DiskReason;
 import io.granary.persistence.rdb.RdbDialect;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.resp.Request;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.SequenceInputStream;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -201,7 +204,8 @@ final class AofLoader implements StreamFollower, LoadProgress {
                 historyId = loaded.replication().id();
                 offset = loaded.replication().offset();
             }
-            return new PrefixedChannel(ByteBuffer.wrap(loaded.unread()), source);
+            return Channels.newChannel(
+                    new SequenceInputStream(new ByteArrayInputStream(loaded.unread()), Channels.newInputStream(source)));
         }
     }
 

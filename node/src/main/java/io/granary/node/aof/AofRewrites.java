@@ -6,8 +6,6 @@ import io.granary.node.snapshot.RdbStream;
 import io.granary.node.snapshot.Snapshots;
 import io.granary.node.system.Clock;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
-import io.granary.persistence.aof.AofManifest;
-import io.granary.persistence.aof.AofManifest.Part;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
 import java.io.IOException;
@@ -81,7 +79,6 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
         return state.awaitsFirstBase() && !state.rewriting();
     }
 
-    /** Starts a rewrite if one is due. */
     void beginIfDue(@Nullable ActiveAof aof) {
         if (!isDue(aof)) {
             return;

@@ -129,11 +129,6 @@ final class AofState {
         return phase == Phase.ON ? reached(true) : 0;
     }
 
-    /** Whether the file can be written. */
-    boolean writable() {
-        return failure == null;
-    }
-
     /** Why the file cannot be written, on one line; empty if it can. */
     String failure() {
         String reason = failure;

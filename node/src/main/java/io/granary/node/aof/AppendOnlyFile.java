@@ -322,7 +322,6 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         return state.enabled();
     }
 
-    /** Whether a rewrite is running. */
     public boolean rewriting() {
         return state.rewriting();
     }

@@ -71,12 +71,10 @@ public final class UnitBatch implements AutoCloseable {
         }
     }
 
-    /** The number of units. */
     public int count() {
         return count;
     }
 
-    /** The slot of a unit. */
     public int slot(int unit) {
         return slots[unit];
     }
@@ -95,7 +93,6 @@ public final class UnitBatch implements AutoCloseable {
         return databaseBehind;
     }
 
-    /** Removes all units. */
     public void clear() {
         length = 0;
         count = 0;

@@ -10,24 +10,6 @@ import io.granary.slots.command.FeatureLevel;
  */
 public interface UnitLog {
 
-    /** The log of a node whose changes have no readers. */
-    UnitLog NONE = new UnitLog() {
-        @Override
-        public boolean active() {
-            return false;
-        }
-
-        @Override
-        public long append(Effects unit) {
-            throw new IllegalStateException("the log is not active");
-        }
-
-        @Override
-        public void wake() {
-            // It has no readers.
-        }
-    };
-
     /**
      * Whether changes are logged. They are if this node is a primary with a replica, or a replica may reconnect. Each command
      * reads this plain field while it holds the lock of its slot. The field changes only while all locks are held.

@@ -86,12 +86,11 @@ public final class ClientRegistry {
         sessions.remove(session.id());
     }
 
-    /** Whether {@code maxclients} is reached. If so, the refusal of the new client is counted. */
-    public boolean full() {
-        return full(0);
-    }
-
-    /** As {@link #full()}, on a node that has so many connections for clients of another node. */
+    /**
+     * Whether {@code maxclients} is reached. If so, the refusal of the new client is counted.
+     *
+     * @param passingOn the number of connections for clients of other nodes
+     */
     public boolean full(int passingOn) {
         if (sessions.size() + passingOn < limits.clientsMax()) {
             return false;
@@ -147,7 +146,6 @@ public final class ClientRegistry {
         running.set(session);
     }
 
-    /** The client with this ID, or null. */
     public @Nullable ClientSession find(long id) {
         return sessions.get(id);
     }
@@ -166,10 +164,6 @@ public final class ClientRegistry {
                 session.close();
             }
         }
-    }
-
-    public int size() {
-        return sessions.size();
     }
 
     /** How many are connected, replicas not counted. */
@@ -233,7 +227,6 @@ public final class ClientRegistry {
         return sum;
     }
 
-    /** The number of blocked clients. */
     public int blockedCount() {
         return (int) sessions.values().stream().filter(session -> session.suspension().blocked() != null).count();
     }

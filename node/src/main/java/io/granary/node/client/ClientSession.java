@@ -71,7 +71,7 @@ public final class ClientSession extends ClientState {
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        if (profile().secured() && registry().full()) {
+        if (profile().secured() && registry().full(0)) {
             // others have come while this client was shaking hands
             close();
             return;
@@ -282,7 +282,6 @@ public final class ClientSession extends ClientState {
         profile().active(registry().nowMs());
     }
 
-    /** Sends replies that were withheld. */
     void send(WithheldReplies replies) {
         active();
         runner.statistics().outputBytes(replies.bytes());

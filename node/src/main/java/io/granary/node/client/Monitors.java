@@ -1,6 +1,7 @@
 package io.granary.node.client;
 
 import io.granary.node.acl.Redaction;
+import io.granary.node.config.ConfigLine;
 import io.granary.resp.Request;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
@@ -48,7 +49,8 @@ public final class Monitors {
                 line.append("... (").append(request.count() - i).append(" more arguments)");
                 break;
             }
-            Quoted.append(line, secret.get(i) ? Redaction.text() : request.toBytes(i, ARGUMENT_BYTES_MAX));
+            byte[] shown = secret.get(i) ? Redaction.text() : request.toBytes(i, ARGUMENT_BYTES_MAX);
+            line.append(ConfigLine.quoted(new String(shown, StandardCharsets.ISO_8859_1)));
             if (request.length(i) > ARGUMENT_BYTES_MAX) {
                 line.append("... (").append(request.length(i) - ARGUMENT_BYTES_MAX).append(" more bytes)");
             }

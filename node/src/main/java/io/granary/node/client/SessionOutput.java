@@ -37,14 +37,12 @@ final class SessionOutput {
         };
     }
 
-    /** Sends the content of a reply buffer. */
     void send(ReplyBuffer replies) {
         // Many short replies that wait would each occupy a large chunk.
         replies.drain(replies.size() <= COPIED_REPLY_BYTES && waitingBytes() > copiedBehindBytes ? toChannelCopied : toChannel);
         context.flush();
     }
 
-    /** Sends replies that were withheld. */
     void send(WithheldReplies replies) {
         replies.send(toChannel);
         context.flush();

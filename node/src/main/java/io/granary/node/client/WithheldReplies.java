@@ -29,7 +29,6 @@ final class WithheldReplies {
         return term;
     }
 
-    /** Whether the replies acknowledge a write. */
     boolean acknowledgeWrites() {
         return writes;
     }
@@ -39,7 +38,6 @@ final class WithheldReplies {
         return offset;
     }
 
-    /** How many bytes there are. */
     long bytes() {
         long bytes = 0;
         for (ByteBuf chunk : chunks) {

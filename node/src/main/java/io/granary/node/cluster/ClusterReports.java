@@ -1,5 +1,6 @@
 package io.granary.node.cluster;
 
+import static io.granary.node.client.ReplyFields.field;
 import static io.granary.slots.command.CommandFlag.ADMIN;
 import static io.granary.slots.command.CommandFlag.LOADING;
 import static io.granary.slots.command.CommandFlag.STALE;
@@ -95,18 +96,12 @@ public final class ClusterReports {
         for (LinkView link : links) {
             long waiting = pending.getOrDefault(link.link(), 0L);
             reply.map(6);
-            reply.bulk("direction");
-            reply.bulk(link.inbound() ? "from" : "to");
-            reply.bulk("node");
-            reply.bulk(link.node().hex());
-            reply.bulk("create-time");
-            reply.integer(link.createdMs());
-            reply.bulk("events");
-            reply.bulk(waiting > 0 ? "rw" : "r");
-            reply.bulk("send-buffer-allocated");
-            reply.integer(waiting);
-            reply.bulk("send-buffer-used");
-            reply.integer(waiting);
+            field(reply, "direction", link.inbound() ? "from" : "to");
+            field(reply, "node", link.node().hex());
+            field(reply, "create-time", link.createdMs());
+            field(reply, "events", waiting > 0 ? "rw" : "r");
+            field(reply, "send-buffer-allocated", waiting);
+            field(reply, "send-buffer-used", waiting);
         }
     }
 
@@ -198,16 +193,13 @@ public final class ClusterReports {
         boolean zone = !node.zone().isEmpty();
         reply.map((ip ? 1 : 0) + (hostname ? 1 : 0) + (zone ? 1 : 0));
         if (ip) {
-            reply.bulk("ip");
-            reply.bulk(node.ip());
+            field(reply, "ip", node.ip());
         }
         if (hostname) {
-            reply.bulk("hostname");
-            reply.bulk(node.hostname());
+            field(reply, "hostname", node.hostname());
         }
         if (zone) {
-            reply.bulk("availability-zone");
-            reply.bulk(node.zone());
+            field(reply, "availability-zone", node.zone());
         }
     }
 
@@ -236,33 +228,23 @@ public final class ClusterReports {
         long offset = offset(node);
         reply.map(6 + (node.port() != 0 ? 1 : 0) + (node.tlsPort() != 0 ? 1 : 0) + (node.hostname().isEmpty() ? 0 : 1)
                 + (node.zone().isEmpty() ? 0 : 1));
-        reply.bulk("id");
-        reply.bulk(node.id().hex());
+        field(reply, "id", node.id().hex());
         if (node.port() != 0) {
-            reply.bulk("port");
-            reply.integer(node.port());
+            field(reply, "port", node.port());
         }
         if (node.tlsPort() != 0) {
-            reply.bulk("tls-port");
-            reply.integer(node.tlsPort());
+            field(reply, "tls-port", node.tlsPort());
         }
-        reply.bulk("ip");
-        reply.bulk(node.ip());
-        reply.bulk("endpoint");
-        reply.bulk(preferred.host(node));
+        field(reply, "ip", node.ip());
+        field(reply, "endpoint", preferred.host(node));
         if (!node.hostname().isEmpty()) {
-            reply.bulk("hostname");
-            reply.bulk(node.hostname());
+            field(reply, "hostname", node.hostname());
         }
-        reply.bulk("role");
-        reply.bulk(node.isPrimary() ? "master" : "replica");
-        reply.bulk("replication-offset");
-        reply.integer(offset);
-        reply.bulk("health");
-        reply.bulk(node.is(NodeFlag.FAIL) ? "fail" : !node.isPrimary() && offset == 0 ? "loading" : "online");
+        field(reply, "role", node.isPrimary() ? "master" : "replica");
+        field(reply, "replication-offset", offset);
+        field(reply, "health", node.is(NodeFlag.FAIL) ? "fail" : !node.isPrimary() && offset == 0 ? "loading" : "online");
         if (!node.zone().isEmpty()) {
-            reply.bulk("availability-zone");
-            reply.bulk(node.zone());
+            field(reply, "availability-zone", node.zone());
         }
     }
 }

@@ -41,7 +41,6 @@ final class ClusterSettings {
         busPort = (int) (chosen != 0 ? chosen : number(flag("tls-cluster") ? "tls-port" : "port") + BUS_PORT_DISTANCE);
     }
 
-    /** The current settings of the gossip machine. */
     GossipSettings gossip() {
         return new GossipSettings(
                 Math.max(NODE_TIMEOUT_LEAST_MS, number("cluster-node-timeout")),

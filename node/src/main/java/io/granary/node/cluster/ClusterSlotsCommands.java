@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 /** The CLUSTER subcommands about slots: who owns them, and which keys of theirs are here. */
 public final class ClusterSlotsCommands {
 
-    static final CommandException INVALID_SLOT = Errors.err("Invalid or out of range slot");
+    private static final CommandException INVALID_SLOT = Errors.err("Invalid or out of range slot");
 
     private final ClusterServices services;
     private final OperatorReplies replies;
@@ -118,7 +118,8 @@ public final class ClusterSlotsCommands {
         return Arrays.copyOf(slots, count);
     }
 
-    static int slot(Request request, int argument) {
+    /** The number of a slot in an argument. */
+    public static int slot(Request request, int argument) {
         long slot = Arguments.integer(request, argument, INVALID_SLOT);
         if (!Slot.isValid(slot)) {
             throw INVALID_SLOT;

@@ -48,7 +48,7 @@ public final class SlotStatsCommand {
         this.keyspace = keyspace;
         this.statistics = statistics;
         metrics = List.of(
-                new Metric("key-count", this::keys),
+                new Metric("key-count", keyspace::sizeOfSlot),
                 new Metric("cpu-usec", slot -> statistics.get().micros(slot)),
                 new Metric("network-bytes-in", slot -> statistics.get().bytesIn(slot)),
                 new Metric("network-bytes-out", slot -> statistics.get().bytesOut(slot)),
@@ -66,10 +66,6 @@ public final class SlotStatsCommand {
                 .tips("nondeterministic_output", "request_policy:all_shards"));
     }
 
-    private long keys(int slot) {
-        return keyspace.sizeOfSlot(slot);
-    }
-
     private long bytes(int slot) {
         long bytes = 0;
         for (int database = 0; database < keyspace.databases(); database++) {
@@ -82,8 +78,8 @@ public final class SlotStatsCommand {
     private void slotStats(SlotCall call) {
         ClusterView view = look();
         if (call.argc() == 5 && call.is(2, "SLOTSRANGE")) {
-            int first = slot(call, 3);
-            int last = slot(call, 4);
+            int first = ClusterSlotsCommands.slot(call.request(), 3);
+            int last = ClusterSlotsCommands.slot(call.request(), 4);
             if (first > last) {
                 throw Errors.err("Start slot number " + first + " is greater than end slot number " + last);
             }
@@ -93,14 +89,6 @@ public final class SlotStatsCommand {
         } else {
             throw Errors.subcommandSyntax(call.request());
         }
-    }
-
-    private static int slot(SlotCall call, int argument) {
-        long slot = Arguments.integer(call.request(), argument, ClusterSlotsCommands.INVALID_SLOT);
-        if (!Slot.isValid(slot)) {
-            throw ClusterSlotsCommands.INVALID_SLOT;
-        }
-        return (int) slot;
     }
 
     private int[] ordered(SlotCall call, ClusterView view) {

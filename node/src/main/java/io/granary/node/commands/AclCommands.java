@@ -1,5 +1,6 @@
 package io.granary.node.commands;
 
+import static io.granary.node.client.ReplyFields.field;
 import static io.granary.slots.command.CommandFlag.ADMIN;
 import static io.granary.slots.command.CommandFlag.LOADING;
 import static io.granary.slots.command.CommandFlag.NOSCRIPT;
@@ -145,15 +146,11 @@ public final class AclCommands {
     }
 
     private static void describe(ReplyWriter reply, Selector selector) {
-        reply.bulk("commands");
-        reply.bulk(selector.commandsText());
-        reply.bulk("keys");
-        reply.bulk(selector.keysText());
-        reply.bulk("channels");
-        reply.bulk(selector.channelsText());
+        field(reply, "commands", selector.commandsText());
+        field(reply, "keys", selector.keysText());
+        field(reply, "channels", selector.channelsText());
         if (selector.databases() != null) {
-            reply.bulk("databases");
-            reply.bulk(selector.databasesText());
+            field(reply, "databases", selector.databasesText());
         }
     }
 

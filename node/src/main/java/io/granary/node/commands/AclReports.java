@@ -1,5 +1,6 @@
 package io.granary.node.commands;
 
+import static io.granary.node.client.ReplyFields.field;
 import static io.granary.slots.command.CommandFlag.ADMIN;
 import static io.granary.slots.command.CommandFlag.LOADING;
 import static io.granary.slots.command.CommandFlag.NOSCRIPT;
@@ -172,25 +173,16 @@ public final class AclReports {
 
     private static void write(AclLog.Entry entry, ReplyWriter reply, long nowMs) {
         reply.map(10);
-        reply.bulk("count");
-        reply.integer(entry.count());
-        reply.bulk("reason");
-        reply.bulk(entry.event().reason().text());
-        reply.bulk("context");
-        reply.bulk(entry.event().context().text());
-        reply.bulk("object");
-        reply.bulk(entry.event().object());
-        reply.bulk("username");
-        reply.bulk(entry.event().user());
+        field(reply, "count", entry.count());
+        field(reply, "reason", entry.event().reason().text());
+        field(reply, "context", entry.event().context().text());
+        field(reply, "object", entry.event().object());
+        field(reply, "username", entry.event().user());
         reply.bulk("age-seconds");
         reply.dbl((nowMs - entry.updatedMs()) / 1000.0);
-        reply.bulk("client-info");
-        reply.bulk(entry.client());
-        reply.bulk("entry-id");
-        reply.integer(entry.id());
-        reply.bulk("timestamp-created");
-        reply.integer(entry.createdMs());
-        reply.bulk("timestamp-last-updated");
-        reply.integer(entry.updatedMs());
+        field(reply, "client-info", entry.client());
+        field(reply, "entry-id", entry.id());
+        field(reply, "timestamp-created", entry.createdMs());
+        field(reply, "timestamp-last-updated", entry.updatedMs());
     }
 }

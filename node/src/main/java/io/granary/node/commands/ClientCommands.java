@@ -19,6 +19,7 @@ import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.PauseBarrier;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.replication.replicas.ReplicaCommands;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
@@ -376,19 +377,7 @@ public final class ClientCommands {
         if (!all && !call.is(3, "WRITE")) {
             throw Errors.err("CLIENT PAUSE mode must be WRITE or ALL");
         }
-        long timeoutMs;
-        try {
-            timeoutMs = call.integerArg(2);
-        } catch (CommandException _) {
-            throw Errors.err("timeout is not an integer or out of range");
-        }
-        if (timeoutMs < 0) {
-            throw Errors.err("timeout is negative");
-        }
-        long until = call.nowMs() + timeoutMs;
-        if (until < timeoutMs) {
-            throw Errors.err("timeout is out of range");
-        }
+        long until = call.nowMs() + ReplicaCommands.timeoutMs(call, 2);
         BusyScript busy = busyScripts.first();
         if (busy != null && !call.inTransaction()) {
             // The pause would wait for the busy script, which may run on this very event loop.

@@ -121,7 +121,6 @@ final class ClientFilter {
         add((session, _) -> expected.equals(field.apply(session.profile())), negated);
     }
 
-    /** Reads one or more IDs. */
     private int readIds(NodeCall call, int first, boolean negated) {
         Set<Long> ids = new HashSet<>();
         int next = first;

@@ -1,5 +1,6 @@
 package io.granary.node.commands;
 
+import static io.granary.node.client.ReplyFields.field;
 import static io.granary.slots.command.CommandFlag.ALLOW_BUSY;
 import static io.granary.slots.command.CommandFlag.FAST;
 import static io.granary.slots.command.CommandFlag.LOADING;
@@ -11,6 +12,7 @@ import io.granary.node.client.ClientSession;
 import io.granary.node.client.ReplyMode;
 import io.granary.node.config.TextSetting;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.info.BuiltInModule;
 import io.granary.node.system.Version;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Arguments;
@@ -204,23 +206,16 @@ public final class ConnectionCommands {
 
     private void describe(ReplyWriter reply, ClientSession session, boolean clustered, boolean replica) {
         reply.map(zone.isEmpty() ? 7 : 8);
-        reply.bulk("server");
-        reply.bulk("redis");
-        reply.bulk("version");
-        reply.bulk(Version.REDIS);
-        reply.bulk("proto");
-        reply.integer(session.resp3() ? 3 : 2);
-        reply.bulk("id");
-        reply.integer(session.id());
-        reply.bulk("mode");
-        reply.bulk(clustered ? "cluster" : "standalone");
-        reply.bulk("role");
-        reply.bulk(replica ? "replica" : "master");
+        field(reply, "server", "redis");
+        field(reply, "version", Version.REDIS);
+        field(reply, "proto", session.resp3() ? 3 : 2);
+        field(reply, "id", session.id());
+        field(reply, "mode", clustered ? "cluster" : "standalone");
+        field(reply, "role", replica ? "replica" : "master");
         reply.bulk("modules");
-        reply.array(0);
+        BuiltInModule.list(reply);
         if (!zone.isEmpty()) {
-            reply.bulk("availability_zone");
-            reply.bulk(zone.value());
+            field(reply, "availability_zone", zone.value());
         }
     }
 }

@@ -3,7 +3,6 @@ package io.granary.node.commands;
 import io.granary.node.config.NumberText;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
-import io.granary.slots.Slot;
 import io.granary.slots.command.Errors;
 import io.granary.slots.types.PackedParts;
 import io.granary.slots.keyspace.Encoding;

@@ -1,5 +1,6 @@
 package io.granary.node.commands;
 
+import static io.granary.node.client.ReplyFields.field;
 import static io.granary.slots.command.CommandFlag.ADMIN;
 import static io.granary.slots.command.CommandFlag.LOADING;
 import static io.granary.slots.command.CommandFlag.NOSCRIPT;
@@ -134,24 +135,24 @@ public final class HotKeysCommands {
         boolean sampled = options.slots() != null && options.ratio() > 1;
         reply.array(1);
         reply.map(7 + (sampled ? 2 : 0) + (options.slots() != null ? 2 : 0) + (options.time() ? 3 : 0) + (options.bytes() ? 2 : 0));
-        number(reply, "tracking-active", current.isActive(call.nowMs()) ? 1 : 0);
-        number(reply, "sample-ratio", options.ratio());
+        field(reply, "tracking-active", current.isActive(call.nowMs()) ? 1 : 0);
+        field(reply, "sample-ratio", options.ratio());
         reply.bulk("selected-slots");
         slots(reply, options.slots());
         totals(reply, current.time(), options, "sampled-commands-selected-slots-us", "all-commands-selected-slots-us",
                 "all-commands-all-slots-us");
         totals(reply, current.bytes(), options, "net-bytes-sampled-commands-selected-slots",
                 "net-bytes-all-commands-selected-slots", "net-bytes-all-commands-all-slots");
-        number(reply, "collection-start-time-unix-ms", current.startedMs());
-        number(reply, "collection-duration-ms", current.durationMs(call.nowMs()));
+        field(reply, "collection-start-time-unix-ms", current.startedMs());
+        field(reply, "collection-duration-ms", current.durationMs(call.nowMs()));
         if (options.time()) {
             Machine.CpuTime now = cpuAtEnd != null ? cpuAtEnd : Machine.cpuTime();
             cpuAtEnd = current.isActive(call.nowMs()) ? null : now;
-            number(reply, "total-cpu-time-user-ms", (long) ((now.userSeconds() - cpuAtStart.userSeconds()) * 1000));
-            number(reply, "total-cpu-time-sys-ms", (long) ((now.systemSeconds() - cpuAtStart.systemSeconds()) * 1000));
+            field(reply, "total-cpu-time-user-ms", (long) ((now.userSeconds() - cpuAtStart.userSeconds()) * 1000));
+            field(reply, "total-cpu-time-sys-ms", (long) ((now.systemSeconds() - cpuAtStart.systemSeconds()) * 1000));
         }
         if (options.bytes()) {
-            number(reply, "total-net-bytes", current.countedBytes());
+            field(reply, "total-net-bytes", current.countedBytes());
         }
         if (options.time()) {
             keys(reply, "by-cpu-time-us", current.byTime(), TimeUnit.MICROSECONDS.toNanos(1));
@@ -161,20 +162,15 @@ public final class HotKeysCommands {
         }
     }
 
-    private static void number(ReplyWriter reply, String name, long value) {
-        reply.bulk(name);
-        reply.integer(value);
-    }
-
     private static void totals(
             ReplyWriter reply, HotKeys.Totals totals, HotKeys.Options options, String sampled, String selected, String all) {
         if (options.slots() != null && options.ratio() > 1) {
-            number(reply, sampled, totals.sampled());
+            field(reply, sampled, totals.sampled());
         }
         if (options.slots() != null) {
-            number(reply, selected, totals.selected());
+            field(reply, selected, totals.selected());
         }
-        number(reply, all, totals.all());
+        field(reply, all, totals.all());
     }
 
     /** Each range is an array of one or two numbers. Without SLOTS these are all slots of this node. */

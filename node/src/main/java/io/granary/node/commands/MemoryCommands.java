@@ -1,5 +1,6 @@
 package io.granary.node.commands;
 
+import static io.granary.node.client.ReplyFields.field;
 import static io.granary.slots.command.CommandFlag.LOADING;
 import static io.granary.slots.command.CommandFlag.READONLY;
 import static io.granary.slots.command.CommandFlag.STALE;
@@ -118,16 +119,13 @@ public final class MemoryCommands {
         reply.array(figures.size());
         for (GroupFigures group : figures) {
             reply.map(9);
-            reply.bulk("name");
-            reply.bulk(group.name());
+            field(reply, "name", group.name());
             field(reply, "keys", group.keys());
             field(reply, "bytes", group.bytes());
             field(reply, "limit", group.limitBytes());
             field(reply, "reserve", group.reserveBytes());
-            reply.bulk("scope");
-            reply.bulk(group.scope());
-            reply.bulk("policy");
-            reply.bulk(group.policy().text());
+            field(reply, "scope", group.scope());
+            field(reply, "policy", group.policy().text());
             field(reply, "evicted", group.evicted());
             field(reply, "refused", group.refused());
         }
@@ -226,10 +224,5 @@ public final class MemoryCommands {
     private static void ratio(ReplyWriter reply, String name, double value) {
         reply.bulk(name);
         reply.dbl(value);
-    }
-
-    private static void field(ReplyWriter reply, String name, long value) {
-        reply.bulk(name);
-        reply.integer(value);
     }
 }

@@ -71,7 +71,7 @@ public final class ServerCommands {
                 Command.of("MODULE HELP", "", (NodeCall call) -> MODULE_HELP.write(call.request(), call.reply()))
                         .doc("5.0.0", "O(1)", "Returns helpful text about the different subcommands.")
                         .flags(LOADING, STALE),
-                Command.of("MODULE LIST", "", ServerCommands::modules)
+                Command.of("MODULE LIST", "", (NodeCall call) -> BuiltInModule.list(call.reply()))
                         .doc("4.0.0", "O(N) where N is the number of loaded modules.", "Returns all loaded modules.")
                         .flags(ADMIN, NOSCRIPT)
                         .tips("nondeterministic_output_order"),
@@ -87,21 +87,6 @@ public final class ServerCommands {
                         .doc("2.6.0", "O(1)", "Returns the server time.")
                         .flags(LOADING, STALE, FAST)
                         .tips("nondeterministic_output"));
-    }
-
-    private static void modules(NodeCall call) {
-        call.reply().array(BuiltInModule.ALL.size());
-        for (BuiltInModule module : BuiltInModule.ALL) {
-            call.reply().map(4);
-            call.reply().bulk("name");
-            call.reply().bulk(module.name());
-            call.reply().bulk("ver");
-            call.reply().integer(module.version());
-            call.reply().bulk("path");
-            call.reply().bulk("");
-            call.reply().bulk("args");
-            call.reply().array(0);
-        }
     }
 
     private void info(NodeCall call) {

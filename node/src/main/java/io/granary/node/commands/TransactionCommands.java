@@ -21,7 +21,6 @@ import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.BitSet;
 import java.util.List;
 

@@ -128,7 +128,6 @@ public final class BusyScripts {
         ending = _ -> false;
     }
 
-    /** Whether a script must end now. */
     public boolean mustEnd(BusyScript script) {
         return script.isKilled() || ending.test(script);
     }

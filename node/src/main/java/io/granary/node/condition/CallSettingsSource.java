@@ -6,6 +6,7 @@ import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
+import java.util.List;
 
 /** Creates the settings on which data commands depend. When one of the directives changes, it replaces all settings at once. */
 public final class CallSettingsSource {
@@ -36,13 +37,8 @@ public final class CallSettingsSource {
         lazyExpire = configuration.flag("lazyfree-lazy-expire");
         lazyServerDelete = configuration.flag("lazyfree-lazy-server-del");
         compressesBitmaps = configuration.flag("bitmap-default-roaring");
-        memoryBytesMax.onChange(this::refresh);
-        decayMinutes.onChange(this::refresh);
-        logFactor.onChange(this::refresh);
-        bulkBytesMax.onChange(this::refresh);
-        lazyExpire.onChange(this::refresh);
-        lazyServerDelete.onChange(this::refresh);
-        compressesBitmaps.onChange(this::refresh);
+        List.of(memoryBytesMax, decayMinutes, logFactor, bulkBytesMax, lazyExpire, lazyServerDelete, compressesBitmaps)
+                .forEach(setting -> setting.onChange(this::refresh));
         configuration.choice("maxmemory-policy").onChange(this::refresh);
         // Their policies decide what access clocks count.
         configuration.text("memory-group").onChange(this::refresh);

@@ -72,7 +72,6 @@ public final class ClientDelays {
         return pause != Pause.NONE;
     }
 
-    /** Whether there is a pause for this purpose. */
     public synchronized boolean paused(PausePurpose purpose) {
         return pauses.containsKey(purpose);
     }
@@ -215,7 +214,6 @@ public final class ClientDelays {
         waiting.add(session);
     }
 
-    /** The number of clients that wait. */
     public synchronized int waitingCount() {
         waiting.removeIf(ClientSession::closing);
         return waiting.size();

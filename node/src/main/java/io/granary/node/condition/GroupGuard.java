@@ -150,7 +150,6 @@ public final class GroupGuard {
         return group.limitBytes() == 0 ? 0 : Math.max(1, share.of(group, group.limitBytes()));
     }
 
-    /** The reserve of a group on this node in bytes. */
     private long reserveBytes(MemoryGroup group) {
         return share.of(group, group.reserveBytes());
     }

@@ -12,6 +12,7 @@ import io.granary.node.system.Clock;
 import io.granary.slots.keyspace.Eviction;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
+import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
@@ -76,11 +77,7 @@ public final class MemoryGuard {
         ignoredByReplicas = configuration.flag("replica-ignore-maxmemory");
         groups = new GroupGuard(keyspace, clock, random, this::mayEvict, this::dataBytesMax, this::toleratesBlessed, log, configuration);
         importMode = configuration.flag("import-mode");
-        importMode.onChange(this::configure);
-        policy.onChange(this::configure);
-        samples.onChange(this::configure);
-        decayMinutes.onChange(this::configure);
-        limit.onChange(this::configure);
+        List.of(importMode, policy, samples, decayMinutes, limit).forEach(setting -> setting.onChange(this::configure));
         configuration.text("memory-group").onChange(this::configure);
         try {
             configure();

@@ -44,7 +44,6 @@ public final class OwnChanges implements AutoCloseable {
         return false;
     }
 
-    /** A change has ended. */
     public void end() {
         running.decrementAndGet();
     }

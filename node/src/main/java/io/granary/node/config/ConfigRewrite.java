@@ -47,11 +47,7 @@ final class ConfigRewrite {
     /** Whether the latest line belongs to a {@code source}, whose further lines may begin with the name of a directive. */
     private boolean ofSource;
 
-    /**
-     * Creates a rewrite.
-     *
-     * @param everything whether to write all directives, even if they have their initial value and no line in the file
-     */
+    /** @param everything whether to write all directives, even if they have their initial value and no line in the file */
     ConfigRewrite(Configuration configuration, Path file, boolean everything) {
         this.configuration = configuration;
         this.file = file;
@@ -115,7 +111,6 @@ final class ConfigRewrite {
         lines.add(line);
     }
 
-    /** Writes the lines of a directive. */
     private void write(String name, List<RewriteLine> written) {
         Deque<Integer> free = places.getOrDefault(name, new ArrayDeque<>(0));
         for (RewriteLine line : written) {

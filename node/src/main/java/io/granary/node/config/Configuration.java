@@ -165,7 +165,6 @@ public final class Configuration {
         return Map.copyOf(renamedCommands);
     }
 
-    /** The users that the configuration declares. */
     public DeclaredUsers users() {
         return users;
     }
@@ -183,12 +182,6 @@ public final class Configuration {
     /** The directives of the file or the arguments that have no effect in this node, although their value was changed. */
     public List<String> withoutEffect() {
         return List.copyOf(withoutEffect);
-    }
-
-    /** Whether a value must be kept from logs and monitors. */
-    public boolean isSecret(String name) {
-        Setting setting = byName.get(Latin1.lower(name));
-        return setting != null && setting.directive().isSecret();
     }
 
     /**

@@ -17,8 +17,6 @@ public record Directive(String name, @Nullable String alias, ValueSyntax syntax,
     private static final int GUARDED = 2;
     /** CONFIG GET shows it only when asked by its full name. */
     private static final int HIDDEN = 4;
-    /** Its value must not appear in MONITOR and SLOWLOG. */
-    private static final int SECRET = 8;
     /** A part of this node uses the directive. Without this trait the value is accepted and shown, but has no effect. */
     private static final int EFFECTIVE = 16;
     /** CONFIG SET calls the listeners even if the value stays the same, because the content of a file may have changed. */
@@ -91,10 +89,6 @@ public record Directive(String name, @Nullable String alias, ValueSyntax syntax,
         return with(HIDDEN);
     }
 
-    Directive secret() {
-        return with(SECRET);
-    }
-
     Directive effective() {
         return with(EFFECTIVE);
     }
@@ -129,10 +123,6 @@ public record Directive(String name, @Nullable String alias, ValueSyntax syntax,
 
     public boolean isHidden() {
         return (traits & HIDDEN) != 0;
-    }
-
-    public boolean isSecret() {
-        return (traits & SECRET) != 0;
     }
 
     public boolean isEffective() {

@@ -10,7 +10,7 @@ public final class Directives {
      *
      * @param title a heading of the reference
      */
-    public record Part(String title, List<Directive> table) { }
+    record Part(String title, List<Directive> table) { }
 
     private static final List<Part> PARTS = List.of(
             new Part("Network and clients", NetworkDirectives.TABLE),
@@ -29,7 +29,7 @@ public final class Directives {
 
     private Directives() { }
 
-    public static List<Part> parts() {
+    static List<Part> parts() {
         return PARTS;
     }
 

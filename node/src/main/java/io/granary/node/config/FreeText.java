@@ -3,17 +3,9 @@ package io.granary.node.config;
 import java.util.List;
 
 /** The syntax of texts. */
-final class FreeText implements ValueSyntax {
+record FreeText(boolean unsetWhileEmpty, TextRule rule) implements ValueSyntax {
     static final FreeText ANY = new FreeText(false, TextRule.NONE);
     static final FreeText OPTIONAL = new FreeText(true, TextRule.NONE);
-
-    private final boolean unsetWhileEmpty;
-    private final TextRule rule;
-
-    private FreeText(boolean unsetWhileEmpty, TextRule rule) {
-        this.unsetWhileEmpty = unsetWhileEmpty;
-        this.rule = rule;
-    }
 
     /** A text whose empty value is a value like others. */
     static FreeText any(TextRule rule) {

@@ -1,6 +1,5 @@
 package io.granary.node.config;
 
-import static io.granary.node.config.Directive.choice;
 import static io.granary.node.config.Directive.flag;
 import static io.granary.node.config.Directive.number;
 import static io.granary.node.config.Directive.of;

@@ -4,17 +4,18 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The syntax of {@code latency-tracking-info-percentiles}. */
 public final class Percentiles implements ValueSyntax {
     /** The percentiles of a value in force, from 0 to 100. */
-    public static double[] of(String value) {
-        String[] words = value.isEmpty() ? new String[0] : value.split(" ");
-        double[] percentiles = new double[words.length];
-        for (int i = 0; i < words.length; i++) {
-            percentiles[i] = Double.parseDouble(words[i]);
-        }
-        return percentiles;
+    public static List<Double> of(String value) {
+        return value.isEmpty() ? List.of() : Stream.of(value.split(" ")).map(Double::valueOf).toList();
+    }
+
+    /** A percentile as INFO shows it: without zeros behind its point. */
+    public static String text(double percentile) {
+        return percentile == Math.rint(percentile) ? Long.toString((long) percentile) : Double.toString(percentile);
     }
 
     @Override

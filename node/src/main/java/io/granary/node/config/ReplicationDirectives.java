@@ -15,9 +15,9 @@ final class ReplicationDirectives {
             of("replicaof", new PrimaryAddress(), "",
                     "The primary of this node, outside of a cluster.").fixed().alias("slaveof").effective(),
             optionalText("masteruser", "The user name of a replica at its primary.")
-                    .alias("primaryuser").secret().effective(),
+                    .alias("primaryuser").effective(),
             optionalText("masterauth", "The password of a replica at its primary.")
-                    .alias("primaryauth").secret().effective(),
+                    .alias("primaryauth").effective(),
             flag("replica-serve-stale-data", true,
                     "Answers reads while a replica is not connected to its primary.").alias("slave-serve-stale-data").effective(),
             flag("replica-read-only", true, "Refuses writes of clients on a replica.").alias("slave-read-only").effective(),

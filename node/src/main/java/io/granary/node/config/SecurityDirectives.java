@@ -10,7 +10,7 @@ import java.util.List;
 /** The directives about passwords and users. */
 final class SecurityDirectives {
     static final List<Directive> TABLE = List.of(
-            optionalText("requirepass", "The password of the default user, which has all rights.").secret().effective(),
+            optionalText("requirepass", "The password of the default user, which has all rights.").effective(),
             of("aclfile", FreeText.any(TextRule.PATH), "", "The file with the users.").fixed().effective(),
             number("acllog-max-len", 0, Long.MAX_VALUE, 128, "The maximum number of entries in ACL LOG.").effective(),
             of("user-limit", new UserLimitList(), "",

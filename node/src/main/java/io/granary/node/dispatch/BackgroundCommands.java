@@ -180,12 +180,10 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
         return services.gate().makeSafe(logged);
     }
 
-    /** The selected database. */
     public int database() {
         return caller.database();
     }
 
-    /** Selects the database of the following commands. */
     public void select(int database) {
         caller.database(database);
     }

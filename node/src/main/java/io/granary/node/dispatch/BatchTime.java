@@ -20,7 +20,6 @@ final class BatchTime {
         this.clock = clock;
     }
 
-    /** Begins a batch. */
     void begin() {
         begin(clock.unixMs());
     }

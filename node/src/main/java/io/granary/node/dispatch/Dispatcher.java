@@ -1,6 +1,5 @@
 package io.granary.node.dispatch;
 
-import io.granary.lua.Continuation;
 import io.granary.node.changes.UnitLog;
 import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;

@@ -23,7 +23,6 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.ExpiredKeys;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.keyspace.StripeLock;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

@@ -170,7 +170,6 @@ public class NodeCall extends SlotCall {
         return answers == null;
     }
 
-    /** Whether a script has made the call. */
     boolean isOfScript() {
         return ofScript;
     }

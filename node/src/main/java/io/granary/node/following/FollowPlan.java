@@ -26,7 +26,6 @@ public record FollowPlan(
 
     private static final int WORDS_BEFORE_LEAVE_OUT = 8;
 
-    /** What a plan is for. */
     public enum Phase {
         /** The nodes refuse the writes of clients already. */
         PREPARING,

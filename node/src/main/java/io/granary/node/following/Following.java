@@ -4,7 +4,6 @@ import io.granary.node.condition.FollowedServer;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
-import io.granary.node.following.FollowPlan.Phase;
 import io.granary.node.log.NodeLog;
 import io.granary.node.shared.SharedFollowing;
 import io.granary.slots.command.CommandException;
@@ -40,7 +39,6 @@ public final class Following implements AutoCloseable {
         return plan;
     }
 
-    /** The plan that is in force, or null. */
     public @Nullable FollowPlan inForce() {
         FollowPlan latest = plan;
         return latest != null && latest.isInForce() ? latest : null;

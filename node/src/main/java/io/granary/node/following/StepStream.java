@@ -69,11 +69,7 @@ final class StepStream implements AppliedStream, StreamReceiver {
     private @Nullable String refusal;
     private boolean closed;
 
-    /**
-     * Creates the stream.
-     *
-     * @param announce serves clients that are blocked on changed keys
-     */
+    /** @param announce serves clients that are blocked on changed keys */
     StepStream(
             DispatchServices services, Replicas replicas, OwnChanges changes, BackgroundCommands commands, Steps steps, Channel channel,
             Runnable announce) {

@@ -1,5 +1,6 @@
 package io.granary.node.info;
 
+import io.granary.resp.ReplyWriter;
 import java.util.List;
 
 /**
@@ -14,4 +15,20 @@ public record BuiltInModule(String name, int version) {
             List.of(
                     new BuiltInModule("ReJSON", 20_600), new BuiltInModule("bf", 20_600), new BuiltInModule("search", 21_020),
                     new BuiltInModule("vectorset", 1));
+
+    /** Writes all modules, for the replies of MODULE LIST and HELLO. */
+    public static void list(ReplyWriter reply) {
+        reply.array(ALL.size());
+        for (BuiltInModule module : ALL) {
+            reply.map(4);
+            reply.bulk("name");
+            reply.bulk(module.name());
+            reply.bulk("ver");
+            reply.integer(module.version());
+            reply.bulk("path");
+            reply.bulk("");
+            reply.bulk("args");
+            reply.array(0);
+        }
+    }
 }

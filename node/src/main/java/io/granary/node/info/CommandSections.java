@@ -1,10 +1,10 @@
 package io.granary.node.info;
 
+import io.granary.node.config.Percentiles;
 import io.granary.node.config.TextSetting;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.info.InfoWriter.Part;
 import io.granary.node.metrics.LatencyHistogram;
-import io.granary.node.metrics.Percentile;
 import io.granary.node.metrics.Statistics;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
@@ -73,7 +73,7 @@ public final class CommandSections {
     }
 
     private void writeLatencies(InfoWriter out) {
-        List<Double> wanted = Percentile.parse(percentiles.value());
+        List<Double> wanted = Percentiles.of(percentiles.value());
         for (Command<NodeCall> command : table.get().all()) {
             if (wanted.isEmpty() || statistics.calls(command.index()) == 0) {
                 continue;
@@ -81,7 +81,7 @@ public final class CommandSections {
             LatencyHistogram histogram = statistics.histogram(command.index());
             if (histogram.count() > 0) {
                 out.parts("latency_percentiles_usec_" + command.fullName(), wanted.stream().map(percentile -> Part.of(
-                        "p" + Percentile.text(percentile),
+                        "p" + Percentiles.text(percentile),
                         String.format(Locale.ROOT, "%.3f", histogram.microsAt(percentile)))).toArray(Part[]::new));
             }
         }

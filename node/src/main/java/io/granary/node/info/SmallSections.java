@@ -8,38 +8,51 @@ import io.granary.slots.keyspace.Keyspace;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
+import java.util.function.Consumer;
 
-/** The sections of a few lines: {@code # Modules}, {@code # Cluster}, {@code # Keyspace} and our own {@code # Jvm}. */
+/** The sections of a few lines: {@code # Modules}, {@code # Cluster}, {@code # Keyspace}, {@code # Debug}, {@code # Lease} and {@code # Jvm}. */
 public final class SmallSections {
 
     private SmallSections() {}
 
-    /** One line for each module. */
-    public record Modules() implements InfoSection {
+    /** When INFO shows a section. */
+    private enum Shown {
+        BY_DEFAULT,
+        /** For {@code all}, {@code everything} and its name. */
+        WITH_ALL,
+        BY_NAME
+    }
+
+    private record Section(String heading, Shown shown, Consumer<InfoWriter> lines) implements InfoSection {
+
         @Override
-        public String heading() {
-            return "Modules";
+        public boolean shownByDefault() {
+            return shown == Shown.BY_DEFAULT;
+        }
+
+        @Override
+        public boolean shownWithAll() {
+            return shown != Shown.BY_NAME;
         }
 
         @Override
         public void write(InfoWriter out) {
+            lines.accept(out);
+        }
+    }
+
+    /** One line for each module. */
+    public static InfoSection modules() {
+        return new Section("Modules", Shown.BY_DEFAULT, out -> {
             for (BuiltInModule module : BuiltInModule.ALL) {
                 out.field("module", "name=" + module.name() + ",ver=" + module.version()
                         + ",api=1,filters=0,usedby=[],using=[],options=[]");
             }
-        }
+        });
     }
 
-    public record Cluster(boolean enabled) implements InfoSection {
-        @Override
-        public String heading() {
-            return "Cluster";
-        }
-
-        @Override
-        public void write(InfoWriter out) {
-            out.field("cluster_enabled", enabled);
-        }
+    public static InfoSection cluster(boolean enabled) {
+        return new Section("Cluster", Shown.BY_DEFAULT, out -> out.field("cluster_enabled", enabled));
     }
 
     /**
@@ -47,14 +60,8 @@ public final class SmallSections {
      *
      * @param first the first database of the server
      */
-    public record Databases(Keyspace keyspace, ActiveExpiry expiry, int first) implements InfoSection {
-        @Override
-        public String heading() {
-            return "Keyspace";
-        }
-
-        @Override
-        public void write(InfoWriter out) {
+    public static InfoSection databases(Keyspace keyspace, ActiveExpiry expiry, int first) {
+        return new Section("Keyspace", Shown.BY_DEFAULT, out -> {
             for (int number = 0; number < keyspace.numbers().countAtServer(first); number++) {
                 int db = keyspace.numbers().ofClient(first, number);
                 long keys = keyspace.sizeForClients(db);
@@ -63,72 +70,35 @@ public final class SmallSections {
                             Part.of("avg_ttl", expiry.averageTtlMs(db)), Part.of("subexpiry", keyspace.expiringHashes(db)));
                 }
             }
-        }
+        });
     }
 
     /** Details of the event loops, for tests. Operators do not need them. */
-    public record Debug(Statistics statistics) implements InfoSection {
-        @Override
-        public String heading() {
-            return "Debug";
-        }
-
-        @Override
-        public boolean shownByDefault() {
-            return false;
-        }
-
-        @Override
-        public boolean shownWithAll() {
-            return false;
-        }
-
-        @Override
-        public void write(InfoWriter out) {
-            out.field("eventloop_duration_aof_sum", 0)
-                    .field("eventloop_duration_cron_sum", statistics.choreNanos() / 1000)
-                    .field("eventloop_duration_max", statistics.cycleNanosMax() / 1000)
-                    .field("eventloop_cmd_per_cycle_max", statistics.cycleCommandsMax());
-        }
+    public static InfoSection debug(Statistics statistics) {
+        return new Section("Debug", Shown.BY_NAME, out -> out
+                .field("eventloop_duration_aof_sum", 0)
+                .field("eventloop_duration_cron_sum", statistics.choreNanos() / 1000)
+                .field("eventloop_duration_max", statistics.cycleNanosMax() / 1000)
+                .field("eventloop_cmd_per_cycle_max", statistics.cycleCommandsMax()));
     }
 
     /**
-     * Until when this node may acknowledge writes. A lease that no client needs may have ended, and counts as held. Without a cluster there is no limit, and a replica never may. */
-    public record Lease(WriteLease lease) implements InfoSection {
-        @Override
-        public String heading() {
-            return "Lease";
-        }
-
-        @Override
-        public boolean shownByDefault() {
-            return false;
-        }
-
-        @Override
-        public void write(InfoWriter out) {
+     * Until when this node may acknowledge writes. A lease that no client needs may have ended, and counts as held. Without a cluster there
+     * is no limit, and a replica never may.
+     */
+    public static InfoSection lease(WriteLease lease) {
+        return new Section("Lease", Shown.WITH_ALL, out -> {
             long nanos = lease.remainingNanos();
             out.field("write_lease_held", nanos > 0 || lease.resting());
             if (nanos != Long.MAX_VALUE) {
                 out.field("write_lease_remaining_ms", Math.max(0, nanos / 1_000_000));
             }
-        }
+        });
     }
 
     /** The Java virtual machine: heap, collections, and what was allocated on the heap since the start. */
-    public record Jvm() implements InfoSection {
-        @Override
-        public String heading() {
-            return "Jvm";
-        }
-
-        @Override
-        public boolean shownByDefault() {
-            return false;
-        }
-
-        @Override
-        public void write(InfoWriter out) {
+    public static InfoSection jvm() {
+        return new Section("Jvm", Shown.WITH_ALL, out -> {
             MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
             long collections = 0;
             long millis = 0;
@@ -144,6 +114,6 @@ public final class SmallSections {
                     .field("jvm_gc_count", collections)
                     .field("jvm_gc_millis", millis)
                     .field("jvm_allocated_bytes", threads.getTotalThreadAllocatedBytes());
-        }
+        });
     }
 }

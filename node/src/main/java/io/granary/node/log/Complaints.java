@@ -21,11 +21,7 @@ public final class Complaints {
     private int written;
     private long leftOut;
 
-    /**
-     * Creates the log.
-     *
-     * @param summary the line about omitted lines, with {@code %d} for their number
-     */
+    /** @param summary the line about omitted lines, with {@code %d} for their number */
     public Complaints(String summary, NodeLog log, Clock clock) {
         this.summary = summary;
         this.log = log;

@@ -71,11 +71,6 @@ public final class NodeLog {
         sink.role(role);
     }
 
-    /** Whether {@link #debug} writes anything; ask before building a costly message. */
-    public boolean isDebug() {
-        return sink.takes(LogLevel.DEBUG);
-    }
-
     /** Many details for developers. */
     public void debug(String message) {
         sink.write(LogLevel.DEBUG, message, null);

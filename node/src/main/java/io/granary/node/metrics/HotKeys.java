@@ -47,7 +47,6 @@ public final class HotKeys {
     /** The sums of all calls, of those in the selected slots, and of those that were counted for their keys. */
     public record Totals(long all, long selected, long sampled) {}
 
-    /** A key and its sum. */
     public record Key(byte[] name, long sum) {}
 
     public HotKeys(Options options, long nowMs) {

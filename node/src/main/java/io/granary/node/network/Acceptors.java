@@ -53,13 +53,8 @@ final class Acceptors implements AutoCloseable {
         return new ServerBootstrap().group(own == null ? loops.group() : own, loop).option(ChannelOption.SO_BACKLOG, backlog);
     }
 
-    /** Listens on an address. Throws an exception with the system's reason. */
-    Channel listen(ServerBootstrap bootstrap, Class<? extends ServerChannel> type, SocketAddress address) throws IOException {
-        return listen(bootstrap, type, address, false);
-    }
-
     /**
-     * As the other method.
+     * Listens on an address. Throws an exception with the system's reason.
      *
      * @param shared whether other processes may listen on the same address, if they say so, too
      */

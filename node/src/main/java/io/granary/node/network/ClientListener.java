@@ -244,7 +244,7 @@ public final class ClientListener implements AutoCloseable {
 
     private Channel listenUnix(Class<? extends ServerChannel> type, DomainSocketAddress address) throws StartFailure {
         try {
-            return acceptors.listen(bootstrap(false, -1), type, address);
+            return acceptors.listen(bootstrap(false, -1), type, address, false);
         } catch (IOException e) {
             throw new StartFailure("Failed opening Unix socket: bind: " + address.path() + ": " + StartFailure.reason(e));
         }

@@ -105,7 +105,7 @@ public final class EventLoops implements AutoCloseable {
     /** Prepares the connection of a client for a new session. The caller adds the session to the pipeline. */
     public ClientSession session(Channel channel, long id, ClientRegistry registry, ClientProfile profile) {
         Loop loop = of(channel.eventLoop());
-        channel.config().setRecvByteBufAllocator(buffers(loop, profile.secured()));
+        channel.config().setRecvByteBufAllocator(buffers(channel.eventLoop(), profile.secured()));
         channel.config().setWriteBufferWaterMark(
                 new WriteBufferWaterMark(ClientSession.PENDING_REPLY_BYTES_MAX / 2, ClientSession.PENDING_REPLY_BYTES_MAX));
         return new ClientSession(id, registry, loop.dispatcher(), loop.buffers(), profile, registry.users().openToAll());
@@ -113,11 +113,7 @@ public final class EventLoops implements AutoCloseable {
 
     /** The buffers for the reads of a connection. With TLS, and if the transport reads ahead, it cannot share those of its event loop. */
     RecvByteBufAllocator buffers(EventLoop eventLoop, boolean secured) {
-        return buffers(of(eventLoop), secured);
-    }
-
-    private RecvByteBufAllocator buffers(Loop loop, boolean secured) {
-        return secured || transport.isAsynchronous() ? LoopBuffers.separate() : loop.buffers();
+        return secured || transport.isAsynchronous() ? LoopBuffers.separate() : of(eventLoop).buffers();
     }
 
     /** What belongs to one of these event loops. */

@@ -2,7 +2,6 @@ package io.granary.node.network;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.config.BooleanSetting;
-import io.granary.node.config.Configuration;
 import io.granary.node.system.IpAddress;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -30,11 +29,14 @@ public final class PeerProtection {
     private final Supplier<@Nullable ClusterView> view;
     private final Predicate<InetAddress> isSeed;
 
-    /** @param view the cluster, null where there is none */
+    /**
+     * @param on {@code protected-peers}
+     * @param view the cluster, null where there is none
+     */
     public PeerProtection(
-            Configuration configuration, BooleanSupplier hasPassword, Predicate<InetAddress> isPublic,
+            BooleanSetting on, BooleanSupplier hasPassword, Predicate<InetAddress> isPublic,
             Supplier<@Nullable ClusterView> view, Predicate<InetAddress> isSeed) {
-        on = configuration.flag("protected-peers");
+        this.on = on;
         this.hasPassword = hasPassword;
         this.isPublic = isPublic;
         this.view = view;

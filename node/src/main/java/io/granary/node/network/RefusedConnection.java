@@ -14,8 +14,6 @@ public final class RefusedConnection extends ChannelInboundHandlerAdapter {
     private final int patienceMs;
 
     /**
-     * Creates the handler.
-     *
      * @param error an error in RESP, without the line end
      * @param patienceMs how long the peer may take to read the error. If the connection closed at once, a peer that sends first
      *     would see a reset instead of the error

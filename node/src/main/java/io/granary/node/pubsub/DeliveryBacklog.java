@@ -18,11 +18,7 @@ final class DeliveryBacklog {
     private @Nullable DeliveryQueue asleep;
     private List<ClientSession> waiting = new ArrayList<>();
 
-    /**
-     * Creates the backlog.
-     *
-     * @param bytesMax the size above which publishing clients wait
-     */
+    /** @param bytesMax the size above which publishing clients wait */
     DeliveryBacklog(long bytesMax) {
         this.bytesMax = bytesMax;
     }

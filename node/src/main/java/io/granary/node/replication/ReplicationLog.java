@@ -65,14 +65,6 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     /**
      * @param allocator allocates the blocks; called when the first one is needed
      * @param backlogBytes the least number of latest bytes that are kept
-     */
-    public ReplicationLog(Supplier<ByteBufAllocator> allocator, LongSupplier backlogBytes, ReplicationIds ids) {
-        this(allocator, backlogBytes, ids, false);
-    }
-
-    /**
-     * As the other constructor.
-     *
      * @param clustered whether the changes come from a keyspace in cluster mode
      */
     public ReplicationLog(
@@ -90,7 +82,6 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         return active;
     }
 
-    /** The replication IDs. */
     public ReplicationIds ids() {
         return ids;
     }

@@ -43,12 +43,7 @@ public final class Router {
      * @param readsWhenDown {@code cluster-allow-reads-when-down}
      * @param local whether the command works on the keys that this node holds of a migrating slot: MIGRATE
      */
-    public record Terms(boolean write, boolean asking, boolean readOnlyClient, boolean readsWhenDown, boolean local) {
-
-        public Terms(boolean write, boolean asking, boolean readOnlyClient, boolean readsWhenDown) {
-            this(write, asking, readOnlyClient, readsWhenDown, false);
-        }
-    }
+    public record Terms(boolean write, boolean asking, boolean readOnlyClient, boolean readsWhenDown, boolean local) {}
 
     /** The slot of all keys of the request, {@link #NO_KEYS}, or another negative code that {@link #route} explains. */
     public int slotOf(Request request, Command<?> command) {

@@ -1,5 +1,6 @@
 package io.granary.node.scripting;
 
+import static io.granary.node.client.ReplyFields.field;
 import static io.granary.slots.command.CommandFlag.ALLOW_BUSY;
 import static io.granary.slots.command.CommandFlag.DENYOOM;
 import static io.granary.slots.command.CommandFlag.LOADING;
@@ -95,11 +96,7 @@ public final class FunctionCommands {
     private final Map<ScriptContext, FunctionRunner> runners = new ConcurrentHashMap<>();
     private volatile LibraryChanges changes = LibraryChanges.OWN;
 
-    /**
-     * Creates the commands.
-     *
-     * @param packs whether FUNCTION DUMP compresses long strings
-     */
+    /** @param packs whether FUNCTION DUMP compresses long strings */
     FunctionCommands(Functions functions, ScriptContexts contexts, BooleanSetting packs, Clock clock) {
         this.contexts = contexts;
         this.clock = clock;
@@ -314,16 +311,13 @@ public final class FunctionCommands {
 
     private static void describe(FunctionLibrary library, boolean withCode, ReplyWriter reply) {
         reply.map(withCode ? 4 : 3);
-        reply.bulk("library_name");
-        reply.bulk(library.name());
-        reply.bulk("engine");
-        reply.bulk("LUA");
+        field(reply, "library_name", library.name());
+        field(reply, "engine", "LUA");
         reply.bulk("functions");
         reply.array(library.functions().size());
         for (Function function : library.functions().values()) {
             reply.map(3);
-            reply.bulk("name");
-            reply.bulk(function.name());
+            field(reply, "name", function.name());
             reply.bulk("description");
             if (function.description() == null) {
                 reply.nullBulk();
@@ -357,21 +351,17 @@ public final class FunctionCommands {
         reply.map(1);
         reply.bulk("LUA");
         reply.map(2);
-        reply.bulk("libraries_count");
-        reply.integer(functions.current().all().size());
-        reply.bulk("functions_count");
-        reply.integer(functions.current().functionCount());
+        field(reply, "libraries_count", functions.current().all().size());
+        field(reply, "functions_count", functions.current().functionCount());
     }
 
     private void describe(BusyScript running, ReplyWriter reply) {
         reply.map(3);
-        reply.bulk("name");
-        reply.bulk(running.name());
+        field(reply, "name", running.name());
         reply.bulk("command");
         reply.array(running.command().size());
         running.command().forEach(reply::bulk);
-        reply.bulk("duration_ms");
-        reply.integer(TimeUnit.NANOSECONDS.toMillis(clock.nanos() - running.startedNanos()));
+        field(reply, "duration_ms", TimeUnit.NANOSECONDS.toMillis(clock.nanos() - running.startedNanos()));
     }
 
     private void kill(NodeCall call) {

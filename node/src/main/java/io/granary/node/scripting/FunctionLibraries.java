@@ -24,7 +24,6 @@ final class FunctionLibraries {
 
     private volatile long bytes;
 
-    /** A function and the library that it is from. */
     record LoadedFunction(FunctionLibrary library, Function function) {}
 
     private static String key(String function) {

@@ -14,11 +14,7 @@ final class LuaToReply {
     private final boolean booleans;
     private int depth;
 
-    /**
-     * Creates the writer.
-     *
-     * @param booleans whether the script has chosen RESP3; otherwise true becomes an integer, and false becomes null
-     */
+    /** @param booleans whether the script has chosen RESP3; otherwise true becomes an integer, and false becomes null */
     LuaToReply(ReplyWriter reply, boolean booleans) {
         this.reply = reply;
         this.booleans = booleans;
@@ -26,7 +22,7 @@ final class LuaToReply {
 
     void write(Object value) {
         switch (value) {
-            case LuaString text -> bulk(text);
+            case LuaString text -> reply.bulk(text.bytes());
             case Double number -> reply.integer(integer(number));
             case Boolean bool -> writeBoolean(bool);
             case LuaTable table when depth < DEPTH_MAX -> {
@@ -52,10 +48,6 @@ final class LuaToReply {
         } else {
             reply.nullBulk();
         }
-    }
-
-    private void bulk(LuaString text) {
-        reply.bulk(text.bytes());
     }
 
     private void writeTable(LuaTable table) {

@@ -12,7 +12,6 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.keyspace.StripeLock;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;

@@ -39,8 +39,6 @@ final class ScriptWatch implements Runnable {
     private @Nullable BusyScript busy;
 
     /**
-     * Creates a watch.
-     *
      * @param calls the commands that the scripts call
      * @param busyThresholdMs after which time a script is busy; 0 for never
      * @param lane the lane that can suspend a script, or null if the JVM has no continuations

@@ -22,6 +22,7 @@ import io.granary.slots.search.SynonymCommands;
 import io.granary.slots.search.rows.RowMemory;
 import io.granary.slots.search.schema.Definition;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -116,9 +117,7 @@ final class ClusterSearch implements ClusterIndexes {
     @Override
     public void answer(ClientSession session, Command<?> command, Request request, KeyRights rights) {
         byte[][] arguments = new byte[request.count()][];
-        for (int i = 0; i < arguments.length; i++) {
-            arguments[i] = request.toBytes(i);
-        }
+        Arrays.setAll(arguments, request::toBytes);
         arguments[0] = command.fullName().split("\\|", 2)[0].toUpperCase(Locale.ROOT).getBytes(StandardCharsets.US_ASCII);
         Request copy = InternalRequests.of(arguments);
         LaterReplies.Work work = switch (command.fullName()) {

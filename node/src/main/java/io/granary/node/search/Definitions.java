@@ -12,7 +12,6 @@ import io.granary.slots.search.index.Index;
 import io.granary.slots.search.schema.Definition;
 import io.granary.slots.search.schema.Words;
 import io.granary.slots.search.text.Synonyms;
-import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

@@ -11,6 +11,7 @@ import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.Command;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Set;
 import java.util.function.Supplier;
 
@@ -46,9 +47,7 @@ final class FunctionsForPrimary implements WritesForPrimary {
             return false;
         }
         byte[][] arguments = new byte[request.count()][];
-        for (int i = 0; i < arguments.length; i++) {
-            arguments[i] = request.toBytes(i);
-        }
+        Arrays.setAll(arguments, request::toBytes);
         BlockedClient client = session.suspension().block(TIMEOUT_MS, reply -> reply.error(UNKNOWN + "no reply in time"));
         Thread.ofVirtual().name("functions-for-primary").start(() -> ask(primary, RequestEncoder.encode(arguments), client));
         return true;

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *                          the source tells a majority in which epoch the grant will be made
  *   writes to the slots are paused from here on
  * END                      the last change was sent; the target answers READY when it has all data, with the epoch for its claim
- *   the slots are granted  ({@link Grant}): from here on only the target's answer, or its failure, decides
+ *   the slots are granted  ({@link GrantPoller}): from here on only the target's answer, or its failure, decides
  * COMMIT                   the target claims the slots
  * </pre>
  *
@@ -424,7 +424,7 @@ final class Export implements Runnable {
         job.reach(JobState.FAILOVER_GRANTED, services.clock().unixMs());
         // the view keeps writes to granted slots blocked
         services.condition().delays().release(job.name());
-        grants.settle(new Grant(job.plan(), epoch), job, commit);
+        grants.settle(job, epoch, commit);
     }
 
     /** Grants the slots to the target. From here on the migration cannot be cancelled. */

@@ -54,24 +54,25 @@ final class GrantPoller {
     /**
      * Asks until the target has claimed or refused the slots, and then ends the job.
      *
+     * @param epoch the epoch in which the target claims the slots
      * @param ready a connection for the first request, which is closed after it; or null
      */
-    void settle(Grant grant, MigrationJob job, @Nullable NodeConnection ready) throws InterruptedException {
+    void settle(MigrationJob job, long epoch, @Nullable NodeConnection ready) throws InterruptedException {
         NodeConnection first = ready;
         long waitMs = RETRY_MS;
         while (!closed) {
-            if (!isOpen(grant)) {
+            if (!isOpen(job)) {
                 settledByOthers(job);
                 return;
             }
             try {
-                commit(grant, first);
+                commit(job.plan(), epoch, first);
                 job.writesGoOn(services.clock().nanos());
-                steps.end(grant.plan().name());
+                steps.end(job.name());
                 end(job, JobState.SUCCESS, "");
                 return;
             } catch (NodeConnection.Refusal refusal) {
-                if (refusal.text().startsWith(HandOvers.NO_CLAIM) && revoked(grant)) {
+                if (refusal.text().startsWith(HandOvers.NO_CLAIM) && revoked(job.name())) {
                     end(job, JobState.FAILED, "The target has not claimed the slots: " + refusal.getMessage());
                     return;
                 }
@@ -88,8 +89,8 @@ final class GrantPoller {
     }
 
     /** Whether the grant is still open. A failover of this shard, or an operator, may have ended it. */
-    private boolean isOpen(Grant grant) {
-        return steps.view().handOvers().grants().stream().anyMatch(open -> open.job().equals(grant.plan().name()));
+    private boolean isOpen(MigrationJob job) {
+        return steps.view().handOvers().grants().stream().anyMatch(open -> open.job().equals(job.name()));
     }
 
     private void settledByOthers(MigrationJob job) {
@@ -98,16 +99,16 @@ final class GrantPoller {
         end(job, moved ? JobState.SUCCESS : JobState.FAILED, moved ? "" : "Slots are no longer owned by myself");
     }
 
-    private void commit(Grant grant, @Nullable NodeConnection ready) throws IOException {
-        NodeView leader = steps.leader(grant.plan().target());
+    private void commit(MigrationJob.Plan plan, long epoch, @Nullable NodeConnection ready) throws IOException {
+        NodeView leader = steps.leader(plan.target());
         if (leader == null) {
             throw new IOException("the target is not known any more");
         }
         List<String> words = new ArrayList<>(List.of(
-                "CLUSTER", "SYNCSLOTS", "COMMIT", "SOURCE", grant.plan().source().hex(),
-                "SOURCEEPOCH", Long.toString(steps.view().myself().configEpoch()), "NAME", grant.plan().name(),
-                "EPOCH", Long.toString(grant.epoch()), "SLOTSRANGE"));
-        words.addAll(SlotRanges.words(grant.plan().slots()));
+                "CLUSTER", "SYNCSLOTS", "COMMIT", "SOURCE", plan.source().hex(),
+                "SOURCEEPOCH", Long.toString(steps.view().myself().configEpoch()), "NAME", plan.name(),
+                "EPOCH", Long.toString(epoch), "SLOTSRANGE"));
+        words.addAll(SlotRanges.words(plan.slots()));
         try (NodeConnection connection = ready != null ? ready
                 : services.nodes().open(leader)) {
             asking = connection;
@@ -117,12 +118,12 @@ final class GrantPoller {
         }
     }
 
-    private boolean revoked(Grant grant) {
+    private boolean revoked(String job) {
         try {
-            steps.revoke(grant.plan().name());
+            steps.revoke(job);
             return true;
         } catch (HandOverSteps.Refused refused) {
-            services.log().notice("The slots of migration " + grant.plan().name() + " are not taken back yet: "
+            services.log().notice("The slots of migration " + job + " are not taken back yet: "
                     + refused.getMessage());
             return false;
         }

@@ -52,7 +52,6 @@ final class JobLog {
         return first;
     }
 
-    /** The number of running jobs in this direction. */
     synchronized int running(MigrationJob.Operation operation) {
         return (int) jobs.stream().filter(job -> job.operation() == operation && !job.state().isFinal()).count();
     }

@@ -3,8 +3,8 @@ package io.granary.node.slotmigration;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.node.cluster.ClusterSlotsCommands;
 import io.granary.resp.Request;
-import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Arguments;
@@ -16,7 +16,6 @@ import java.util.List;
 /** The arguments of CLUSTER MIGRATESLOTS, checked in the order and with the words of Valkey 9. */
 final class MigrateSlots {
 
-    private static final CommandException INVALID_SLOT = Errors.err("Invalid or out of range slot");
     private static final CommandException NO_INTEGER = Errors.err("value is not an integer or out of range");
 
     private final Request request;
@@ -80,11 +79,11 @@ final class MigrateSlots {
     static List<SlotRange> ranges(Request from, int first) {
         List<SlotRange> ranges = new ArrayList<>();
         for (int i = first; i < from.count() && isNumber(from, i); i += 2) {
-            int start = slot(from, i);
+            int start = ClusterSlotsCommands.slot(from, i);
             if (i + 1 >= from.count()) {
                 throw Errors.err("No end slot for final slot range");
             }
-            int end = slot(from, i + 1);
+            int end = ClusterSlotsCommands.slot(from, i + 1);
             if (start > end) {
                 throw Errors.err("Start slot number " + start + " is greater than end slot number " + end + ".");
             }
@@ -109,14 +108,6 @@ final class MigrateSlots {
         } catch (CommandException _) {
             return false;
         }
-    }
-
-    private static int slot(Request from, int argument) {
-        long slot = Arguments.integer(from, argument, INVALID_SLOT);
-        if (!Slot.isValid(slot)) {
-            throw INVALID_SLOT;
-        }
-        return (int) slot;
     }
 
     private NodeId target() {

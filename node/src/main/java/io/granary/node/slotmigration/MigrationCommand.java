@@ -1,15 +1,17 @@
 package io.granary.node.slotmigration;
 
+import static io.granary.node.client.ReplyFields.field;
+
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.cluster.ClusterServices;
+import io.granary.node.cluster.ClusterSlotsCommands;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
-import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import java.util.ArrayList;
@@ -21,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 /** CLUSTER MIGRATION of Redis 8.4: an operator asks the target for slots, and not the source as with CLUSTER MIGRATESLOTS. */
 final class MigrationCommand {
 
-    private static final CommandException INVALID_SLOT = Errors.err("Invalid or out of range slot");
     private static final CommandException UNKNOWN_ARGUMENT = Errors.err("unknown argument");
     private static final String NAME = "cluster|migration";
 
@@ -76,8 +77,8 @@ final class MigrationCommand {
         List<SlotRange> ranges = new ArrayList<>();
         BitSet seen = new BitSet(Slot.COUNT);
         for (int i = 3; i < request.count(); i += 2) {
-            int first = slot(request, i);
-            int last = slot(request, i + 1);
+            int first = ClusterSlotsCommands.slot(request, i);
+            int last = ClusterSlotsCommands.slot(request, i + 1);
             if (first > last) {
                 throw Errors.err("start slot number " + first + " is greater than end slot number " + last);
             }
@@ -89,14 +90,6 @@ final class MigrationCommand {
             ranges.add(new SlotRange(first, last));
         }
         return ranges;
-    }
-
-    private static int slot(Request request, int argument) {
-        long slot = Arguments.integer(request, argument, INVALID_SLOT);
-        if (!Slot.isValid(slot)) {
-            throw INVALID_SLOT;
-        }
-        return (int) slot;
     }
 
     /** The owner of the slots. Checks the state of this node in the order of Redis. */
@@ -142,18 +135,18 @@ final class MigrationCommand {
 
     private static void reply(ReplyWriter reply, MigrationJob job) {
         reply.map(12);
-        text(reply, "id", job.name());
-        text(reply, "slots", job.ranges());
-        text(reply, "source", job.plan().source().hex());
-        text(reply, "dest", job.plan().target().hex());
-        text(reply, "operation", job.operation() == MigrationJob.Operation.IMPORT ? "import" : "migrate");
-        text(reply, "state", state(job.state()));
-        text(reply, "last_error", job.message());
-        number(reply, "retries", 0);
-        number(reply, "create_time", job.createdMs());
-        number(reply, "start_time", job.createdMs());
-        number(reply, "end_time", job.state().isFinal() ? job.updatedMs() : 0);
-        number(reply, "write_pause_ms", TimeUnit.NANOSECONDS.toMillis(job.pausedNanos()));
+        field(reply, "id", job.name());
+        field(reply, "slots", job.ranges());
+        field(reply, "source", job.plan().source().hex());
+        field(reply, "dest", job.plan().target().hex());
+        field(reply, "operation", job.operation() == MigrationJob.Operation.IMPORT ? "import" : "migrate");
+        field(reply, "state", state(job.state()));
+        field(reply, "last_error", job.message());
+        field(reply, "retries", 0);
+        field(reply, "create_time", job.createdMs());
+        field(reply, "start_time", job.createdMs());
+        field(reply, "end_time", job.state().isFinal() ? job.updatedMs() : 0);
+        field(reply, "write_pause_ms", TimeUnit.NANOSECONDS.toMillis(job.pausedNanos()));
     }
 
     /** The state of Redis 8.4 that comes closest. */
@@ -176,15 +169,5 @@ final class MigrationCommand {
             case CANCELLED -> "canceled";
             case CLEANING_UP, FAILED -> "failed";
         };
-    }
-
-    private static void text(ReplyWriter reply, String name, String value) {
-        reply.bulk(name);
-        reply.bulk(value);
-    }
-
-    private static void number(ReplyWriter reply, String name, long value) {
-        reply.bulk(name);
-        reply.integer(value);
     }
 }

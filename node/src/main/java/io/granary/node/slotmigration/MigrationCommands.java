@@ -1,5 +1,6 @@
 package io.granary.node.slotmigration;
 
+import static io.granary.node.client.ReplyFields.field;
 import static io.granary.slots.command.CommandFlag.ADMIN;
 import static io.granary.slots.command.CommandFlag.NO_ASYNC_LOADING;
 import static io.granary.slots.command.CommandFlag.STALE;
@@ -97,7 +98,7 @@ final class MigrationCommands {
     }
 
     private void cancelSlotMigrations(NodeCall call) {
-        if (!migrations.cancel(ClientText.of(call.session()))) {
+        if (!migrations.cancel()) {
             throw Errors.err("No migrations ongoing");
         }
         call.reply().ok();
@@ -112,34 +113,23 @@ final class MigrationCommands {
     private static void reply(ReplyWriter reply, MigrationJob job) {
         boolean export = job.operation() == MigrationJob.Operation.EXPORT;
         reply.map(export ? 15 : 11);
-        text(reply, "name", job.name());
-        text(reply, "operation", job.operation().name());
-        text(reply, "slot_ranges", job.ranges());
-        text(reply, "target_node", job.plan().target().hex());
-        text(reply, "source_node", job.plan().source().hex());
-        number(reply, "create_time", job.createdMs() / 1000);
-        number(reply, "last_update_time", job.updatedMs() / 1000);
-        number(reply, "last_ack_time", job.heardMs() / 1000);
-        text(reply, "state", job.state().text());
-        text(reply, "message", job.message());
-        number(reply, "cow_size", job.copiedBytes());
+        field(reply, "name", job.name());
+        field(reply, "operation", job.operation().name());
+        field(reply, "slot_ranges", job.ranges());
+        field(reply, "target_node", job.plan().target().hex());
+        field(reply, "source_node", job.plan().source().hex());
+        field(reply, "create_time", job.createdMs() / 1000);
+        field(reply, "last_update_time", job.updatedMs() / 1000);
+        field(reply, "last_ack_time", job.heardMs() / 1000);
+        field(reply, "state", job.state().text());
+        field(reply, "message", job.message());
+        field(reply, "cow_size", job.copiedBytes());
         if (export) {
-            number(reply, "remaining_repl_size", job.waitingBytes());
+            field(reply, "remaining_repl_size", job.waitingBytes());
             // fields that Valkey does not have
-            number(reply, "slots_copied", job.slotsCopied());
-            number(reply, "keys_copied", job.keysCopied());
-            number(reply, "write_pause_usec", TimeUnit.NANOSECONDS.toMicros(job.pausedNanos()));
+            field(reply, "slots_copied", job.slotsCopied());
+            field(reply, "keys_copied", job.keysCopied());
+            field(reply, "write_pause_usec", TimeUnit.NANOSECONDS.toMicros(job.pausedNanos()));
         }
     }
-
-    private static void text(ReplyWriter reply, String name, String value) {
-        reply.bulk(name);
-        reply.bulk(value);
-    }
-
-    private static void number(ReplyWriter reply, String name, long value) {
-        reply.bulk(name);
-        reply.integer(value);
-    }
-
 }

@@ -1,9 +1,7 @@
 package io.granary.node.slotmigration;
 
 import io.granary.gossip.NodeId;
-import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
-import java.util.List;
 import java.util.stream.Collectors;
 
 /**

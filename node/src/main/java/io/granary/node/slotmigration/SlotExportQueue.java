@@ -10,7 +10,6 @@ import io.granary.slots.keyspace.LargeValueVisitor;
 import io.granary.slots.keyspace.NotedKeys;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.SnapshotVisitor;
-import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;

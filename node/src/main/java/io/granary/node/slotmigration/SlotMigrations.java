@@ -77,12 +77,10 @@ public final class SlotMigrations implements AutoCloseable {
         return level <= services.replicas().level().number();
     }
 
-    /** The rows of the commands. */
     public List<Command<NodeCall>> table() {
         return new MigrationCommands(services.cluster(), this).table();
     }
 
-    /** The section of INFO about slot migrations. */
     public InfoSection section() {
         return new MigrationsSection(jobs);
     }
@@ -152,7 +150,7 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     /** Cancels all exports whose slots are not granted yet. Returns false if there were none. */
-    boolean cancel(String client) {
+    boolean cancel() {
         boolean any = false;
         for (Export export : exports.values()) {
             any |= export.giveUp(JobState.CANCELLED, "");
@@ -313,7 +311,7 @@ public final class SlotMigrations implements AutoCloseable {
         MigrationJob job = new MigrationJob(
                 plan, MigrationJob.Operation.EXPORT, JobState.FAILOVER_GRANTED, services.clock().unixMs());
         jobs.add(job);
-        grants.settle(new Grant(plan, open.epoch()), job, null);
+        grants.settle(job, open.epoch(), null);
     }
 
     /** Checks all migrations. Always called on the same event loop. */

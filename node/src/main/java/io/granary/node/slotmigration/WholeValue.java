@@ -23,7 +23,6 @@ final class WholeValue implements AutoCloseable {
     @SuppressWarnings("NullAway.Init")
     private ValueKind kind;
 
-    /** Begins with the next value. */
     void begin(ValueKind next) {
         kind = next;
         collected.clear();

@@ -26,7 +26,6 @@ final class KeyBatch implements AutoCloseable {
     /** Stores the result of the reads, so that the compiler does not remove them. */
     private long touched;
 
-    /** Receives the keys of the batch. */
     interface Taker<E extends Exception> {
 
         /** Takes a key. The value follows the key in memory. */

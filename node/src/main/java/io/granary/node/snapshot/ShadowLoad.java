@@ -6,7 +6,6 @@ import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
-import io.granary.slots.Slot;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.AccessClock;

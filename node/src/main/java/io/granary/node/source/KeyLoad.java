@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 /** One load of one key, for all clients that ask for the key meanwhile. */
 final class KeyLoad {
 
-    /** How a load has ended. */
     enum End {
         /** The key has the value of the source. */
         STORED,

@@ -82,7 +82,6 @@ public final class KeySources implements SourcedKeys, AutoCloseable {
         this.faults = faults;
     }
 
-    /** Whether there is any source. */
     public boolean any() {
         return !definitions.isEmpty();
     }

@@ -19,7 +19,6 @@ record SourceList(List<KeySource> all) {
     private static final int KEY_BYTES_MAX = 1024;
     private static final byte[] OWN = "__granary:".getBytes(StandardCharsets.US_ASCII);
 
-    /** A key with its source. */
     record Found(KeySource source, SourceKey key) {
 
         /** The key as loads are found by it. */

@@ -41,7 +41,6 @@ final class ResumedSubscribers {
         }
     }
 
-    /** Whether there are such subscribers. */
     boolean anyIncomplete() {
         return !incomplete.isEmpty();
     }

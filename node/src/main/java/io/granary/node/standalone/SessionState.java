@@ -10,6 +10,7 @@ import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.Effects;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBuf;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.StringJoiner;
@@ -48,9 +49,7 @@ final class SessionState {
             RequestEncoder.encode(requests, "MULTI");
             session.transaction().queue().forEach(services.table(), new Request(), (_, request) -> {
                 byte[][] arguments = new byte[request.count()][];
-                for (int i = 0; i < arguments.length; i++) {
-                    arguments[i] = request.toBytes(i);
-                }
+                Arrays.setAll(arguments, request::toBytes);
                 RequestEncoder.encode(requests, arguments);
             });
         }

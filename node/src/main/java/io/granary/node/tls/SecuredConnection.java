@@ -18,8 +18,6 @@ final class SecuredConnection extends ChannelInboundHandlerAdapter {
     private boolean open;
 
     /**
-     * Creates the handler.
-     *
      * @param secured runs after the handshake, before the later handlers see the connection
      * @param refused receives the reason if the handshake fails
      */

@@ -35,7 +35,6 @@ final class TrackingTable {
         entries = keyspace.shadow();
     }
 
-    /** How many keys there are. */
     long keys() {
         return keys.get();
     }

@@ -1,5 +1,6 @@
 package io.granary.node.undo;
 
+import static io.granary.node.client.ReplyFields.field;
 import static io.granary.slots.command.CommandFlag.ADMIN;
 import static io.granary.slots.command.CommandFlag.NOSCRIPT;
 import static io.granary.slots.command.CommandFlag.NO_MULTI;
@@ -155,13 +156,7 @@ public final class FlushUndo implements AutoCloseable {
         field(reply, "restored", undo == null ? 0 : undo.restored());
         field(reply, "written_since", undo == null ? 0 : undo.newer());
         field(reply, "in_moved_slots", undo == null ? 0 : undo.elsewhere());
-        reply.bulk("problem");
-        reply.bulk(undo == null ? "" : undo.problem());
-    }
-
-    private static void field(ReplyWriter reply, String name, long value) {
-        reply.bulk(name);
-        reply.integer(value);
+        field(reply, "problem", undo == null ? "" : undo.problem());
     }
 
     private synchronized boolean isRunning() {

@@ -252,7 +252,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
 
     @Override
     public void timedOut(ReplyWriter reply) {
-        wait.timedOut().accept(reply);
+        reply.nullArray();
     }
 
     @Override

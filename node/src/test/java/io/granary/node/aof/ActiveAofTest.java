@@ -34,7 +34,7 @@ class ActiveAofTest {
     private Path folder;
 
     private final FaultyDisk disk = new FaultyDisk();
-    private final ReplicationLog log = new ReplicationLog(() -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of(ID));
+    private final ReplicationLog log = new ReplicationLog(() -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of(ID), false);
     private final ReplyGate gate = new ReplyGate(new WriteLease(Clock.SYSTEM));
     private final NodeCondition condition = new NodeCondition();
     private AofState state;
@@ -101,7 +101,7 @@ class ActiveAofTest {
 
         assertThat(aof.completed(next, 0)).isTrue();
         await().until(() -> verdict(behind) instanceof Verdict.Send);
-        assertThat(state.writable()).isTrue();
+        assertThat(state.failure()).isEmpty();
     }
 
     /** After a crash, the old base file would be loaded, and then changes of other data. The node would not start. */

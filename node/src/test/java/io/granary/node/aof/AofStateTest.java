@@ -34,7 +34,7 @@ class AofStateTest {
     @TempDir
     private Path folder;
 
-    private final ReplicationLog log = new ReplicationLog(() -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of(ID));
+    private final ReplicationLog log = new ReplicationLog(() -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of(ID), false);
     private final WriteLease lease = new WriteLease(Clock.SYSTEM);
     private final ReplyGate gate = new ReplyGate(lease);
     private final List<LogCopy> copies = new ArrayList<>();

@@ -35,7 +35,7 @@ class LogWriterTest {
     private Path folder;
 
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
-    private final ReplicationLog log = new ReplicationLog(() -> allocator, () -> 0, ReplicationIds.of(ID));
+    private final ReplicationLog log = new ReplicationLog(() -> allocator, () -> 0, ReplicationIds.of(ID), false);
     private final Effects effects = new Effects();
     private final FaultyDisk disk = new FaultyDisk();
     private final Seen seen = new Seen();

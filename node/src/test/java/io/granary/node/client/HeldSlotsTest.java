@@ -3,7 +3,7 @@ package io.granary.node.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.changes.Propagation;
-import io.granary.node.changes.UnitLog;
+import io.granary.node.changes.UnreadLog;
 import io.granary.node.client.LoopFixture.Peer;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
@@ -25,7 +25,7 @@ class HeldSlotsTest {
     private final Peer client = loop.connect();
 
     private Propagation propagation(Keyspace keyspace) {
-        propagation = new Propagation(UnitLog.NONE);
+        propagation = new Propagation(new UnreadLog());
         return propagation;
     }
 

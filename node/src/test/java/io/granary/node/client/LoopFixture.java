@@ -7,6 +7,7 @@ import io.granary.gossip.NodeView;
 import io.granary.node.acl.AclLog;
 import io.granary.node.acl.Users;
 import io.granary.node.changes.UnitLog;
+import io.granary.node.changes.UnreadLog;
 import io.granary.node.cluster.MadeUpView;
 import io.granary.node.commands.Authentication;
 import io.granary.node.commands.ClientCommands;
@@ -92,7 +93,7 @@ final class LoopFixture implements AutoCloseable {
 
     /** Creates the fixture of a cluster node if {@code view} returns a view. */
     LoopFixture(List<Command<NodeCall>> commands, Supplier<ClusterView> view) {
-        this(commands, view, _ -> UnitLog.NONE);
+        this(commands, view, _ -> new UnreadLog());
     }
 
     /** Creates the fixture of a node that records its changes in a log. */

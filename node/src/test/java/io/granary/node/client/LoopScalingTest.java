@@ -85,7 +85,7 @@ class LoopScalingTest {
         Keyspace keyspace = new Keyspace(
                 NativeMemory.reserve(1L << 30, MemoryOptions.DEFAULT), new KeyHash(1, 2), 1, load.clustered, load.clustered ? STRIPES : 1);
         ReplicationLog history = new ReplicationLog(
-                () -> UnpooledByteBufAllocator.DEFAULT, () -> BACKLOG_BYTES, ReplicationIds.of("a".repeat(40)));
+                () -> UnpooledByteBufAllocator.DEFAULT, () -> BACKLOG_BYTES, ReplicationIds.of("a".repeat(40)), false);
         if (load.logged) {
             history.activate("b".repeat(40));
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.gossip.ClusterView;
 import io.granary.node.changes.Propagation;
 import io.granary.node.changes.UnitLog;
+import io.granary.node.changes.UnreadLog;
 import io.granary.node.client.LoopFixture.Peer;
 import io.granary.node.replication.ReplicationIds;
 import io.granary.node.replication.ReplicationLog;
@@ -102,11 +103,11 @@ class ManyLoopsTest {
     @Test
     void foreignCacheLinesAndTheLogLimitManyLoops() throws Exception {
         ReplicationLog history = new ReplicationLog(
-                () -> UnpooledByteBufAllocator.DEFAULT, () -> BACKLOG_BYTES, ReplicationIds.of("a".repeat(40)));
+                () -> UnpooledByteBufAllocator.DEFAULT, () -> BACKLOG_BYTES, ReplicationIds.of("a".repeat(40)), false);
         try (ExecutorService threads = Executors.newFixedThreadPool(2, new DefaultThreadFactory("loop"))) {
             history.activate("b".repeat(40));
-            Times get = measure(threads, "GET", UnitLog.NONE);
-            Times set = measure(threads, "SET", UnitLog.NONE);
+            Times get = measure(threads, "GET", new UnreadLog());
+            Times set = measure(threads, "SET", new UnreadLog());
             Times counted = measure(threads, "SET", new Counter());
             Times logged = measure(threads, "SET", new Propagation(history));
             double one = occupied(threads, history, SET_BYTES);

@@ -126,7 +126,7 @@ class ReplyGateTest {
         first.channel().close();
         loop.run();
         assertThat(second.send("EXISTS b c\r\n")).isEqualTo(":2\r\n");
-        assertThat(loop.registry.size()).isEqualTo(1);
+        assertThat(loop.registry.all()).hasSize(1);
     }
 
     @Test
@@ -142,7 +142,7 @@ class ReplyGateTest {
         first.channel().close();
         loop.run();
         assertThat(moved).isEmpty();
-        assertThat(loop.registry.size()).isEqualTo(1);
+        assertThat(loop.registry.all()).hasSize(1);
     }
 
     @Test

@@ -90,10 +90,10 @@ class UnitsTest {
                 locksHeld += keyspace.stripe(i).heldByCurrentThread() ? 1 : 0;
             }
             slot = unit.slot();
-            offset += unit.streamBytes(database);
             database = unit.write(database, (source, from, length) -> {
                 byte[] bytes = source.asSlice(from, length).toArray(ValueLayout.JAVA_BYTE);
                 decoder.feed(bytes, 0, bytes.length);
+                offset += length;
             });
             units.add(decoded());
             return offset;

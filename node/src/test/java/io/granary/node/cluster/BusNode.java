@@ -46,7 +46,7 @@ final class BusNode implements AutoCloseable {
                 new SourceAddress(Configuration.initial()),
                 PeerNetwork.DIRECT,
                 new NodeTls(Configuration.initial(), clock, NodeLog.silent()),
-                new PeerProtection(Configuration.initial(), () -> false, PeerProtection::isPublic, () -> null, _ -> false),
+                new PeerProtection(Configuration.initial().flag("protected-peers"), () -> false, PeerProtection::isPublic, () -> null, _ -> false),
                 _ -> { },
                 broken::set,
                 new PubSub(),

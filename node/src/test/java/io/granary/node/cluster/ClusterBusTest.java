@@ -66,7 +66,7 @@ final class ClusterBusTest {
             new SourceAddress(Configuration.initial()),
             PeerNetwork.DIRECT,
             new NodeTls(Configuration.initial(), Clock.SYSTEM, NodeLog.silent()),
-            new PeerProtection(Configuration.initial(), () -> false, PeerProtection::isPublic, () -> null, _ -> false),
+            new PeerProtection(Configuration.initial().flag("protected-peers"), () -> false, PeerProtection::isPublic, () -> null, _ -> false),
             new Complaints("%d more", NodeLog.silent(), Clock.SYSTEM),
             NodeLog.silent());
 

@@ -8,6 +8,7 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.changes.UnitLog;
+import io.granary.node.changes.UnreadLog;
 import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.OwnChanges;
@@ -68,7 +69,7 @@ final class LostSlotsTest {
         owners[other] = PEER;
         ClusterView view = MadeUpView.of(
                 ME, List.of(ME, PEER), owners, Map.of(), Map.of(importing, PEER), true, 1, 2);
-        lostSlots(view, UnitLog.NONE).dropNow(new int[] {lost, back, importing});
+        lostSlots(view, new UnreadLog()).dropNow(new int[] {lost, back, importing});
         assertThat(keysIn(lost)).isZero();
         assertThat(keysIn(back)).as("ours again").isOne();
         assertThat(keysIn(importing)).as("on its way back").isOne();
@@ -83,7 +84,7 @@ final class LostSlotsTest {
         owners[lost] = PEER;
         keyspace.hidden().add(SlotSet.of(arriving));
         try (LostSlots slots = lostSlots(
-                MadeUpView.of(ME, List.of(ME, PEER), owners, Map.of(), Map.of(), true, 1, 2), UnitLog.NONE)) {
+                MadeUpView.of(ME, List.of(ME, PEER), owners, Map.of(), Map.of(), true, 1, 2), new UnreadLog())) {
             slots.drop(new int[] {arriving, lost});
             await().until(() -> keysIn(lost) == 0);
             assertThat(keysIn(arriving)).isOne();
@@ -98,17 +99,17 @@ final class LostSlotsTest {
         owners[lost] = PEER;
         ClusterView view = MadeUpView.of(ME, List.of(ME, PEER), owners, Map.of(), Map.of(), true, 1, 2);
         condition.delays().pause(PausePurpose.SHUTDOWN, false, Long.MAX_VALUE);
-        try (LostSlots ending = lostSlots(view, UnitLog.NONE)) {
+        try (LostSlots ending = lostSlots(view, new UnreadLog())) {
             ending.drop(new int[] {lost});
         }
         condition.delays().resume(PausePurpose.SHUTDOWN);
         assertThat(keysIn(lost)).isOne();
-        try (LostSlots next = lostSlots(view, UnitLog.NONE)) {
+        try (LostSlots next = lostSlots(view, new UnreadLog())) {
             assertThat(next.former()).isEqualTo(SlotSet.of(lost));
             next.resume();
             await().until(() -> keysIn(lost) == 0);
         }
-        try (LostSlots last = lostSlots(view, UnitLog.NONE)) {
+        try (LostSlots last = lostSlots(view, new UnreadLog())) {
             assertThat(last.former()).isEqualTo(SlotSet.EMPTY);
         }
     }

@@ -91,7 +91,7 @@ class ConfigReaderTest {
         Path inner = Files.createDirectory(folder.resolve("größe"));
         Configuration read = read("dir " + inner, "requirepass \"\\xff\\x00ä\"");
         assertThat(read.directory()).isEqualTo(inner.toRealPath());
-        assertThat(read.text("requirepass").bytes()).containsExactly(0xff, 0, 0xc3, 0xa4);
+        assertThat(read.text("requirepass").raw().getBytes(StandardCharsets.ISO_8859_1)).containsExactly(0xff, 0, 0xc3, 0xa4);
     }
 
     @Test
@@ -154,7 +154,7 @@ class ConfigReaderTest {
             Path file = Files.write(folder.resolve(charset + ".conf"), ("\ufeff" + text).getBytes(charset));
             Configuration read = Configuration.of(file.toString());
             assertThat(read.number("port").value()).isEqualTo(7001);
-            assertThat(read.text("requirepass").bytes()).isEqualTo("größe".getBytes(StandardCharsets.UTF_8));
+            assertThat(read.text("requirepass").raw().getBytes(StandardCharsets.ISO_8859_1)).isEqualTo("größe".getBytes(StandardCharsets.UTF_8));
         }
     }
 

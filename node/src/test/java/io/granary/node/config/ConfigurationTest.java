@@ -150,7 +150,7 @@ class ConfigurationTest {
                 .containsExactly(new BindAddresses.BindAddress("*", false), new BindAddresses.BindAddress("::*", true));
         assertThat(SavePoints.of(configuration.text("save").value())).hasSize(3)
                 .startsWith(new SavePoints.SavePoint(3600, 1));
-        assertThat(Percentiles.of("50 99.9")).containsExactly(50, 99.9);
+        assertThat(Percentiles.of("50 99.9")).containsExactly(50.0, 99.9);
         set("notify-keyspace-events", "KExg");
         assertThat(EventClasses.of(configuration.text("notify-keyspace-events").value())).isEqualTo(
                 EventClasses.bit('K') | EventClasses.bit('E') | EventClasses.bit('x') | EventClasses.bit('g'));
@@ -160,11 +160,5 @@ class ConfigurationTest {
     void newKeyEventsSurviveBesideAllOthers() throws BadValueException {
         set("notify-keyspace-events", "KAn");
         assertThat(configuration.text("notify-keyspace-events").value()).isEqualTo("AnK");
-    }
-
-    @Test
-    void secretsAreKnown() {
-        assertThat(configuration.isSecret("RequirePass")).isTrue();
-        assertThat(configuration.isSecret("port")).isFalse();
     }
 }

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.Node;
+import io.granary.node.Surroundings;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
-import io.granary.node.system.Clock;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -49,7 +49,7 @@ class LoadingTest {
         String[] arguments = Arrays.copyOf(new String[] {
             "--bind", "127.0.0.1", "--port", Integer.toString(port), "--dir", folder.toString()}, 6 + more.length);
         System.arraycopy(more, 0, arguments, 6, more.length);
-        return new Node(Configuration.of(arguments), NodeLog.silent(), Clock.SYSTEM, shutdown);
+        return new Node(Configuration.of(arguments), NodeLog.silent(), Surroundings.MACHINE, shutdown);
     }
 
     private void refused(String reason) throws IOException {

@@ -8,12 +8,12 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.Node;
+import io.granary.node.Surroundings;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
-import io.granary.node.system.Clock;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ class ClusterFormationTest {
         arguments.addAll(List.of(directives));
         Configuration configuration = Configuration.of(arguments.toArray(String[]::new));
         logs[index] = new ByteArrayOutputStream();
-        nodes[index] = new Node(configuration, NodeLog.open(configuration, logs[index]), Clock.SYSTEM, new Shutdown());
+        nodes[index] = new Node(configuration, NodeLog.open(configuration, logs[index]), Surroundings.MACHINE, new Shutdown());
         nodes[index].start();
     }
 

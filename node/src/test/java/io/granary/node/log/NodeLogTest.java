@@ -47,7 +47,6 @@ class NodeLogTest {
         configuration.set(List.of("loglevel", "debug"), false);
         logAll(log);
         assertThat(written()).contains(" . debug\n");
-        assertThat(log.isDebug()).isTrue();
         out.reset();
         configuration.set(List.of("loglevel", "nothing"), false);
         logAll(log);

@@ -30,7 +30,7 @@ class DatasetTest {
     private final Keyspace keyspace =
             new Keyspace(NativeMemory.reserve(1 << 28, MemoryOptions.TEST), new KeyHash(1, 2), 4, false, 1);
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
-    private final ReplicationLog history = new ReplicationLog(() -> allocator, () -> 16 * 1024, ReplicationIds.of(OWN));
+    private final ReplicationLog history = new ReplicationLog(() -> allocator, () -> 16 * 1024, ReplicationIds.of(OWN), false);
     private final NodeCondition condition = new NodeCondition();
     private final List<String> told = new ArrayList<>();
     private int names;

@@ -24,7 +24,7 @@ class ReplicationLogTest {
 
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
     private final AtomicLong backlogBytes = new AtomicLong(BLOCK);
-    private final ReplicationLog log = new ReplicationLog(() -> allocator, backlogBytes::get, ReplicationIds.of(FIRST));
+    private final ReplicationLog log = new ReplicationLog(() -> allocator, backlogBytes::get, ReplicationIds.of(FIRST), false);
     private final Effects effects = new Effects();
 
     @AfterEach

@@ -86,7 +86,7 @@ final class RouterTest {
 
     @Test
     void theSameKeyTwiceIsNoSeveralKeys() {
-        Route route = Router.route(view(ME, true), IMPORTING, new Router.Terms(true, true, false, false), census -> {
+        Route route = Router.route(view(ME, true), IMPORTING, new Router.Terms(true, true, false, false, false), census -> {
             census.count(MemorySegment.ofArray(new byte[] {'k'}), false);
             census.count(MemorySegment.ofArray(new byte[] {'k'}), false);
         });
@@ -146,7 +146,8 @@ final class RouterTest {
                 words.contains("write"),
                 words.contains("asking"),
                 words.contains("readonly"),
-                words.contains("reads-when-down"));
+                words.contains("reads-when-down"),
+                false);
         Route route = Router.route(view(myself, cluster.equals("ok")), code(slot), terms, counting(keys));
         return route instanceof Route.Here ? "here" : route.error(PreferredEndpoint.IP, false);
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.node.changes.Propagation;
-import io.granary.node.changes.UnitLog;
+import io.granary.node.changes.UnreadLog;
 import io.granary.node.dispatch.StreamException;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
@@ -37,7 +37,7 @@ class RecordImporterTest {
     private final Keyspace keyspace = new Keyspace(
             NativeMemory.reserve(1L << 30, MemoryOptions.TEST), new KeyHash(1, 2), 1, true, 64);
     private boolean wanted = true;
-    private final RecordImporter arriving = new RecordImporter(keyspace, new Propagation(UnitLog.NONE),
+    private final RecordImporter arriving = new RecordImporter(keyspace, new Propagation(new UnreadLog()),
             SlotSet.of(List.of(new SlotRange(SLOT, SLOT))), () -> wanted, _ -> { });
 
     @AfterEach

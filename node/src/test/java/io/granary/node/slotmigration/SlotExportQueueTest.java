@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.changes.ImplicitDeletes;
 import io.granary.node.changes.Propagation;
-import io.granary.node.changes.UnitLog;
+import io.granary.node.changes.UnreadLog;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.StreamException;
 import io.granary.resp.Request;
@@ -148,7 +148,7 @@ class SlotExportQueueTest {
         }
         walk();
         RecordImporter arriving =
-                new RecordImporter(target, new Propagation(UnitLog.NONE), ALL, () -> true, _ -> { });
+                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> { });
         for (Request request : requests()) {
             if (request.is(2, "RECORDS")) {
                 arriving.take(request, USE);
@@ -169,7 +169,7 @@ class SlotExportQueueTest {
         }
         walk();
         RecordImporter arriving =
-                new RecordImporter(target, new Propagation(UnitLog.NONE), ALL, () -> true, _ -> { });
+                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> { });
         for (Request request : requests()) {
             if (request.is(2, "RECORDS")) {
                 arriving.take(request, USE);
@@ -210,7 +210,7 @@ class SlotExportQueueTest {
             assertThat(ValueCopy.hasShortNumbers(document(source, "document " + numbers), 0)).isEqualTo(numbers > 1);
         }
         walk();
-        RecordImporter arriving = new RecordImporter(target, new Propagation(UnitLog.NONE), ALL, () -> true, _ -> { });
+        RecordImporter arriving = new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> { });
         int sent = 0;
         for (Request request : requests()) {
             if (request.is(2, "RECORDS")) {
@@ -297,7 +297,7 @@ class SlotExportQueueTest {
         int keys = 400;
         IntStream.range(0, keys).forEach(i -> put("{tag}" + i, "value"));
         int slot = Slot.of(bytes("{tag}"));
-        Propagation propagation = new Propagation(UnitLog.NONE);
+        Propagation propagation = new Propagation(new UnreadLog());
         ImplicitDeletes removals = new ImplicitDeletes(
                 propagation, Configuration.initial().flag("lazyfree-lazy-expire"));
         SnapshotWalk walk = source.snapshotSlotBySlot(ALL, outflow);
@@ -312,7 +312,7 @@ class SlotExportQueueTest {
         }
 
         RecordImporter arriving =
-                new RecordImporter(target, new Propagation(UnitLog.NONE), ALL, () -> true, _ -> { });
+                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> { });
         for (Request request : requests()) {
             if (request.is(0, "DEL")) {
                 SlotStore store = target.store(0, slot);

@@ -144,7 +144,6 @@ public record AofManifest(
                 .append(part.type().mark).append('\n');
     }
 
-    /** Reads the content of a manifest file. */
     public static AofManifest read(byte[] content) throws ManifestException {
         if (content.length == 0) {
             throw new ManifestException("Found an empty AOF manifest", 0, "");

@@ -261,7 +261,6 @@ public final class RequestScanner {
         return error;
     }
 
-    /** The position of the error. */
     long errorPosition() {
         return begun;
     }

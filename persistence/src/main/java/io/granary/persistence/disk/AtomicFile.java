@@ -35,7 +35,6 @@ public final class AtomicFile {
         return file;
     }
 
-    /** The path of the copy. */
     public Path copy() {
         return copy;
     }

@@ -98,7 +98,7 @@ final class ArrayFormat implements ValueFormat {
             } else {
                 element.read(bytes, value);
                 out.length(element.length() <= SHORT_BYTES_MAX ? SHORT_STRING : STRING);
-                out.string(element.bytes(), element.offset(), element.length());
+                out.string(element);
             }
         }
     }
@@ -157,10 +157,5 @@ final class ArrayFormat implements ValueFormat {
             throw in.refusal("an array is damaged: it is empty, or has an index twice");
         }
         return Encoding.RAW;
-    }
-
-    @Override
-    public Encoding read(int rdbType, RdbInput in, NativeBytes into) {
-        throw new IllegalStateException("the elements of an array are read one by one");
     }
 }

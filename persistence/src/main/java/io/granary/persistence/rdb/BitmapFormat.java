@@ -88,9 +88,4 @@ final class BitmapFormat implements ValueFormat {
     public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) {
         return Encoding.RAW;
     }
-
-    @Override
-    public Encoding read(int rdbType, RdbInput in, NativeBytes into) {
-        throw new IllegalStateException("the containers of a bitmap are read one by one");
-    }
 }

@@ -2,15 +2,29 @@ package io.granary.persistence.rdb;
 
 import io.granary.slots.memory.NativeSort;
 import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.ListpackBuilder;
+import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 
 /** Sorts the entries of a listpack from an RDB into the order in which records store them. */
 final class EntryOrder {
 
     private EntryOrder() {}
+
+    /** Replaces a listpack by the elements that {@code order} adds to another one. */
+    static void rewrite(NativeBytes listpack, BiConsumer<MemorySegment, ListpackBuilder> order) {
+        try (NativeBytes gathered = new NativeBytes()) {
+            gathered.append(listpack.segment(), 0, listpack.length());
+            listpack.clear();
+            ListpackBuilder ordered = new ListpackBuilder(listpack);
+            order.accept(gathered.segment(), ordered);
+            ordered.end();
+        }
+    }
 
     /**
      * Visits the entries in sorted order.

@@ -115,8 +115,8 @@ final class HashFormat implements ValueFormat {
     private static void fields(MemorySegment bytes, long listpack, int step, RdbOutput out) throws IOException {
         PackedElement element = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, step)) {
-            string(element.read(bytes, at), out);
-            string(element.read(bytes, Listpack.next(bytes, at)), out);
+            out.string(element.read(bytes, at));
+            out.string(element.read(bytes, Listpack.next(bytes, at)));
         }
     }
 
@@ -130,8 +130,8 @@ final class HashFormat implements ValueFormat {
             long valueAt = Listpack.next(bytes, at);
             long expiryMs = Listpack.integer(bytes, Listpack.next(bytes, valueAt));
             out.length(expiryMs == 0 ? 0 : expiryMs + 1);
-            string(element.read(bytes, at), out);
-            string(element.read(bytes, valueAt), out);
+            out.string(element.read(bytes, at));
+            out.string(element.read(bytes, valueAt));
         }
     }
 
@@ -140,15 +140,11 @@ final class HashFormat implements ValueFormat {
         PackedElement element = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, EXPIRING_STEP)) {
             long valueAt = Listpack.next(bytes, at);
-            string(element.read(bytes, at), out);
-            string(element.read(bytes, valueAt), out);
+            out.string(element.read(bytes, at));
+            out.string(element.read(bytes, valueAt));
             long expiryMs = Listpack.integer(bytes, Listpack.next(bytes, valueAt));
             out.littleEndianLong(expiryMs == 0 ? -1 : expiryMs);
         }
-    }
-
-    private static void string(PackedElement element, RdbOutput out) throws IOException {
-        out.string(element.bytes(), element.offset(), element.length());
     }
 
     // -- reading
@@ -192,20 +188,15 @@ final class HashFormat implements ValueFormat {
     /** The fields may come in any order. The listpack orders them by their expiry, with the fields that do not expire at the end. */
     @Override
     public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
-        try (NativeBytes gathered = new NativeBytes()) {
-            gathered.append(entries.segment(), 0, entries.length());
-            entries.clear();
-            MemorySegment bytes = gathered.segment();
-            ListpackBuilder fields = new ListpackBuilder(entries);
+        EntryOrder.rewrite(entries, (gathered, fields) -> {
             if (rdbType == RdbFormat.TYPE_HASH) {
-                for (long at = Listpack.first(0); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, EXPIRING_STEP)) {
-                    fields.copy(bytes, at, 2);
+                for (long at = Listpack.first(0); !Listpack.isEnd(gathered, at); at = Listpack.skip(gathered, at, EXPIRING_STEP)) {
+                    fields.copy(gathered, at, 2);
                 }
             } else {
-                ExpiryOrder.sort(bytes, EXPIRING_STEP, fields);
+                ExpiryOrder.sort(gathered, EXPIRING_STEP, fields);
             }
-            fields.end();
-        }
+        });
         return checked(rdbType != RdbFormat.TYPE_HASH, in, entries);
     }
 

@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record LimitField(int database, CollectionLimit limit, long keyOffset) {
 
-    /** The name of the field. */
     public static final String NAME = "granary-limit";
 
     /** More characters than come before the key. */

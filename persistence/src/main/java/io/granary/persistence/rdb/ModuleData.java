@@ -46,7 +46,6 @@ final class ModuleData {
         return id << VERSION_BITS | encoding;
     }
 
-    /** The name of the value type with an ID. */
     static String typeName(long id) {
         return name(id >>> VERSION_BITS, NAME_CHARS);
     }
@@ -77,6 +76,17 @@ final class ModuleData {
     static long unsigned(RdbInput in) throws IOException {
         require(in, UNSIGNED);
         return in.length();
+    }
+
+    /** Reads unsigned numbers to a part of an array. */
+    static void unsigned(RdbInput in, long[] into, int from, int to) throws IOException {
+        int next = from;
+        while (next < to) {
+            next += in.markedLengths(UNSIGNED, into, next, to);
+            if (next < to) {
+                into[next++] = unsigned(in);
+            }
+        }
     }
 
     static long signed(RdbInput in) throws IOException {

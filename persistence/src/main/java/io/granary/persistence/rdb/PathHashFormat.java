@@ -61,9 +61,8 @@ final class PathHashFormat implements ModuleFormat {
     public void part(int rdbType, MemorySegment bytes, RdbOutput out) throws IOException {
         PackedElement entry = new PackedElement();
         for (long at = Listpack.first(0); !Listpack.isEnd(bytes, at); at = Listpack.next(bytes, at)) {
-            entry.read(bytes, at);
             out.length(ModuleData.STRING);
-            out.string(entry.bytes(), entry.offset(), entry.length());
+            out.string(entry.read(bytes, at));
         }
     }
 
@@ -123,10 +122,5 @@ final class PathHashFormat implements ModuleFormat {
             throw in.refusal("a path hash is empty");
         }
         return Encoding.RAW;
-    }
-
-    @Override
-    public Encoding read(int rdbType, RdbInput in, NativeBytes into) {
-        throw new IllegalStateException("the entries of a path hash are read one by one");
     }
 }

@@ -24,12 +24,16 @@ final class RdbInput implements AutoCloseable {
     static final long UNKNOWN = Long.MAX_VALUE;
 
     private static final int BUFFER_BYTES = 64 * 1024;
+    private static final int AHEAD_BYTES = 1024;
+    /** The most bytes of a length with a byte before it. */
+    private static final int MARKED_LENGTH_BYTES_MAX = 10;
     private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
     private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final Arena arena = Arena.ofConfined();
     private final MemorySegment word = arena.allocate(Long.BYTES);
+    private final byte[] ahead = new byte[AHEAD_BYTES];
     private final NativeBytes packed = new NativeBytes();
     private final NativeBytes element = new NativeBytes();
     private final NativeBytes collected = new NativeBytes();
@@ -177,6 +181,43 @@ final class RdbInput implements AutoCloseable {
             return Long.reverseBytes(littleEndianLong());
         }
         throw refusal("no length begins with byte " + first);
+    }
+
+    /**
+     * Reads numbers in the same format, each behind the byte {@code mark}, to a part of an array. Returns how many it has read. It stops
+     * before a number that may continue behind the buffer, and before anything else. The bytes are decoded from an array, because a node
+     * that has just started loads its file before the JVM has compiled the access to native memory.
+     */
+    int markedLengths(int mark, long[] into, int from, int to) {
+        int count = (int) Math.min(Math.min(end - at, ahead.length), (to - from) * (long) MARKED_LENGTH_BYTES_MAX);
+        MemorySegment.copy(buffer, BYTE, at, ahead, 0, count);
+        byte[] bytes = ahead;
+        int next = 0;
+        int index = from;
+        while (index < to && next + MARKED_LENGTH_BYTES_MAX <= count && bytes[next] == mark) {
+            int first = bytes[next + 1] & 0xFF;
+            int more = bytesBehind(first);
+            if (more < 0) {
+                break;
+            }
+            long length = more <= 1 ? first & 0x3F : 0;
+            next += 2;
+            for (int behind = next + more; next < behind; next++) {
+                length = length << Byte.SIZE | bytes[next] & 0xFF;
+            }
+            into[index++] = length;
+        }
+        at += next;
+        return index - from;
+    }
+
+    /** The number of bytes that follow the first byte of a length; -1 if no length begins with this byte. */
+    private static int bytesBehind(int first) {
+        return switch (first >>> 6) {
+            case RdbFormat.LENGTH_6_BITS -> 0;
+            case RdbFormat.LENGTH_14_BITS -> 1;
+            default -> first == RdbFormat.LENGTH_32_BITS ? Integer.BYTES : first == RdbFormat.LENGTH_64_BITS ? Long.BYTES : -1;
+        };
     }
 
     /** Reads a length. Refuses lengths above {@code max}. */

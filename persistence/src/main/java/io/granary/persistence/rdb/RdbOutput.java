@@ -114,6 +114,10 @@ final class RdbOutput implements AutoCloseable {
         large.clear();
     }
 
+    void string(PackedElement element) throws IOException {
+        string(element.bytes(), element.offset(), element.length());
+    }
+
     /** Writes bytes as they are, such as the next part of a string whose length is already written. */
     void bytes(MemorySegment source, long offset, long length) throws IOException {
         if (length > buffer.byteSize()) {
@@ -130,8 +134,7 @@ final class RdbOutput implements AutoCloseable {
     void elements(MemorySegment bytes, long listpack) throws IOException {
         PackedElement element = new PackedElement();
         for (long next = Listpack.first(listpack); !Listpack.isEnd(bytes, next); next = Listpack.next(bytes, next)) {
-            element.read(bytes, next);
-            string(element.bytes(), element.offset(), element.length());
+            string(element.read(bytes, next));
         }
     }
 

@@ -4,7 +4,6 @@ import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.IntegerSet;
 import io.granary.slots.packed.Listpack;
-import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.ValueHead;
@@ -97,8 +96,7 @@ final class SetFormat implements ValueFormat {
     private static void members(MemorySegment bytes, long listpack, int step, RdbOutput out) throws IOException {
         PackedElement member = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, step)) {
-            member.read(bytes, at);
-            out.string(member.bytes(), member.offset(), member.length());
+            out.string(member.read(bytes, at));
         }
     }
 
@@ -108,8 +106,7 @@ final class SetFormat implements ValueFormat {
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, EXPIRING_STEP)) {
             long expiryMs = ExpiryOrder.expiryMs(bytes, at, EXPIRING_STEP);
             out.length(expiryMs == 0 ? 0 : expiryMs + 1);
-            member.read(bytes, at);
-            out.string(member.bytes(), member.offset(), member.length());
+            out.string(member.read(bytes, at));
         }
     }
 
@@ -141,13 +138,7 @@ final class SetFormat implements ValueFormat {
     @Override
     public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
         if (rdbType == RdbFormat.TYPE_SET_EXPIRING) {
-            try (NativeBytes gathered = new NativeBytes()) {
-                gathered.append(entries.segment(), 0, entries.length());
-                entries.clear();
-                ListpackBuilder members = new ListpackBuilder(entries);
-                ExpiryOrder.sort(gathered.segment(), EXPIRING_STEP, members);
-                members.end();
-            }
+            EntryOrder.rewrite(entries, (gathered, members) -> ExpiryOrder.sort(gathered, EXPIRING_STEP, members));
             return expiring(in, entries);
         }
         if (Listpack.isEnd(entries.segment(), Listpack.first(0)) || !UniqueElements.areUnique(entries.segment(), 1)) {

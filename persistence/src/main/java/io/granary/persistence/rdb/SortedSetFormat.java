@@ -83,8 +83,7 @@ final class SortedSetFormat implements ValueFormat {
         for (long at = Listpack.end(bytes, listpack); at > Listpack.first(listpack); ) {
             long score = Listpack.previous(bytes, at);
             at = Listpack.previous(bytes, score);
-            member.read(bytes, at);
-            out.string(member.bytes(), member.offset(), member.length());
+            out.string(member.read(bytes, at));
             if (rdbType == RdbFormat.TYPE_SORTED_SET_TEXT) {
                 text(PackedScore.read(bytes, score), PackedScore.expiryMs(bytes, score), out);
             } else {
@@ -106,11 +105,6 @@ final class SortedSetFormat implements ValueFormat {
     @Override
     public int rdbType(ValueHead value, int version) {
         return value.expiring() > 0 ? RdbFormat.TYPE_SORTED_SET_TEXT : RdbFormat.TYPE_SORTED_SET;
-    }
-
-    @Override
-    public void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
-        out.length(value.elements());
     }
 
     @Override
@@ -139,11 +133,7 @@ final class SortedSetFormat implements ValueFormat {
     /** Sorts the members, which may be in any order in the RDB. */
     @Override
     public Encoding whole(int rdbType, RdbInput in, NativeBytes entries) throws IOException {
-        try (NativeBytes gathered = new NativeBytes()) {
-            gathered.append(entries.segment(), 0, entries.length());
-            entries.clear();
-            writeInOrder(gathered.segment(), entries);
-        }
+        EntryOrder.rewrite(entries, SortedSetFormat::writeInOrder);
         return checked(true, in, entries);
     }
 
@@ -211,15 +201,13 @@ final class SortedSetFormat implements ValueFormat {
         }
     }
 
-    private static void writeInOrder(MemorySegment gathered, NativeBytes into) {
-        ListpackBuilder members = new ListpackBuilder(into);
+    private static void writeInOrder(MemorySegment gathered, ListpackBuilder members) {
         PackedElement member = new PackedElement();
         PackedElement other = new PackedElement();
         EntryOrder.forEach(gathered, STEP, (one, two) -> {
             int difference = compareScores(score(gathered, one), score(gathered, two));
             return difference != 0 ? difference : compare(member.read(gathered, one), other.read(gathered, two));
         }, place -> members.copy(gathered, place, STEP));
-        members.end();
     }
 
     private static double score(MemorySegment gathered, long member) {

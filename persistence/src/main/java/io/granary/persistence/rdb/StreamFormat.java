@@ -166,8 +166,7 @@ final class StreamFormat implements ValueFormat {
         }
 
         void writeString(RdbOutput out) throws IOException {
-            text.read(bytes, at);
-            out.string(text.bytes(), text.offset(), text.length());
+            out.string(text.read(bytes, at));
             at = Listpack.next(bytes, at);
         }
 
@@ -191,7 +190,7 @@ final class StreamFormat implements ValueFormat {
     private record Reading(int rdbType, RdbInput in, ListpackBuilder sections, NativeBytes string) {
 
         Encoding run() throws IOException {
-            long nodes = count("a number of nodes");
+            long nodes = in.length(Long.MAX_VALUE, "a number of nodes");
             for (long i = 0; i < nodes; i++) {
                 section(StreamSection.NODE);
                 if (in.length() != ID_BYTES) {
@@ -311,10 +310,6 @@ final class StreamFormat implements ValueFormat {
 
         private void section(StreamSection section) {
             sections.add(section.ordinal());
-        }
-
-        private long count(String what) throws IOException {
-            return in.length(Long.MAX_VALUE, what);
         }
 
         /** Reads a number and adds it to the sections. */

@@ -68,7 +68,9 @@ interface ValueFormat {
      * @param into an empty buffer that receives the value in the format of a record
      * @return the encoding of the value
      */
-    Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException;
+    default Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
+        throw new IllegalStateException("a " + type().text() + " is read entry by entry");
+    }
 
     // -- large values, which come in parts that are laid out as small values are: listpacks
 

@@ -64,11 +64,6 @@ final class VectorSetFormat implements ModuleFormat {
         return Encoding.RAW;
     }
 
-    @Override
-    public Encoding read(int rdbType, RdbInput in, NativeBytes into) {
-        throw new IllegalStateException("a vector set is read in parts");
-    }
-
     // -- writing
 
     /** Writes a vector set that was read from another RDB, or an empty one that a slot migration has just begun. */

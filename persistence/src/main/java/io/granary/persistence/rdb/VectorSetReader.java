@@ -12,6 +12,7 @@ import io.granary.slots.vector.graph.Projection;
 import io.granary.slots.vector.graph.Quantization;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
 
 /**
  * Reads a vector set from an RDB as records for a {@link GraphIntake}: the header, and then the elements.
@@ -28,6 +29,11 @@ final class VectorSetReader {
 
     /** The most room for links that Redis gives an element. */
     private static final int ROOM_MAX = 4 * GraphHeader.LINKS_MAX;
+
+    /** The most fields with the links of an element. */
+    private static final int FIELDS_MAX = 3 + (Element.LAYER_MAX + 1) * (3 + ROOM_MAX);
+
+    private static final int FIELDS_AT_FIRST = 64;
 
     /** The most bytes of an element. */
     private static final long ELEMENT_BYTES_MAX = Integer.MAX_VALUE - 64;
@@ -51,6 +57,12 @@ final class VectorSetReader {
     private final NativeBytes text = NativeBytes.lasting();
 
     private final NativeBytes record = NativeBytes.lasting();
+
+    /** The fields with the links of the present element. */
+    private long[] fields = new long[FIELDS_AT_FIRST];
+
+    private int fieldCount;
+    private int nextField;
 
     private long links;
     private boolean begun;
@@ -168,30 +180,50 @@ final class VectorSetReader {
         left--;
     }
 
+    /** Reads the ID, the links, and the length that the vector had. */
     private void parameters() throws IOException {
-        long fields = ModuleData.unsigned(in);
-        long id = ModuleData.unsigned(in);
-        long version = number(in, 0, (1L << Integer.SIZE) - 1, "the layer of an element");
+        readFields();
+        long id = field();
+        long version = field();
         int highest = (int) version & 0xFF;
-        if (highest > Element.LAYER_MAX || version >>> VERSION_SHIFT > WITH_FARTHEST) {
-            throw in.refusal("no element of a vector set has the encoding " + version);
+        if (version >>> VERSION_SHIFT > WITH_FARTHEST || highest > Element.LAYER_MAX) {
+            throw in.refusal("no element of a vector set has the encoding " + Long.toUnsignedString(version));
         }
         record.segment().set(BYTE, Element.LAYER, (byte) highest);
         addId(id);
-        long read = 3;
         for (int layer = 0; layer <= highest; layer++) {
-            read += layer(id, layer);
-            if (version >>> VERSION_SHIFT >= WITH_FARTHEST) {
-                ModuleData.unsigned(in);
-                read++;
+            layer(id, layer);
+            if (version >>> VERSION_SHIFT == WITH_FARTHEST) {
+                field();
             }
         }
-        if (read != fields) {
-            throw in.refusal("an element of a vector set has " + Long.toUnsignedString(fields) + " fields instead of " + read);
+        long lengths = field();
+        if (nextField != fieldCount) {
+            throw in.refusal("an element of a vector set has " + fieldCount + " fields instead of " + nextField);
         }
-        long lengths = ModuleData.unsigned(in);
         Element.norm(record.segment(), 0, Float.intBitsToFloat((int) lengths));
         Element.range(record.segment(), 0, Float.intBitsToFloat((int) (lengths >>> Integer.SIZE)));
+    }
+
+    /** Reads all fields of an element at once. The array grows with the fields that have arrived. */
+    private void readFields() throws IOException {
+        fieldCount = (int) number(in, 0, FIELDS_MAX, "the number of fields of an element");
+        nextField = 0;
+        for (int read = 0; read < fieldCount;) {
+            if (read == fields.length) {
+                fields = Arrays.copyOf(fields, 2 * read);
+            }
+            int end = Math.min(fieldCount, fields.length);
+            ModuleData.unsigned(in, fields, read, end);
+            read = end;
+        }
+    }
+
+    private long field() throws RdbException {
+        if (nextField == fieldCount) {
+            throw in.refusal("an element of a vector set has only " + fieldCount + " fields");
+        }
+        return fields[nextField++];
     }
 
     private void addId(long id) {
@@ -200,24 +232,29 @@ final class VectorSetReader {
         numbered &= id == at / Integer.BYTES;
     }
 
-    /** Reads the links of a layer. Returns the number of fields. */
-    private long layer(long id, int layer) throws IOException {
-        int count = (int) number(in, 0, ROOM_MAX, "the number of links of an element");
-        number(in, count, ROOM_MAX, "the room for links of an element");
-        long at = record.length();
-        int room = Math.max(count, form.linksMax(layer));
-        record.resize(at + Element.linksBytes(room)).asSlice(at, Element.linksBytes(room)).fill((byte) 0);
-        Element.room(record.segment(), at, room);
-        Element.links(record.segment(), at, count);
-        for (int i = 0; i < count; i++) {
-            long linked = ModuleData.unsigned(in);
-            if (linked == id) {
+    private void layer(long id, int layer) throws RdbException {
+        long count = field();
+        long room = field();
+        if (count < 0 || count > Math.min(ROOM_MAX, fieldCount - nextField)) {
+            throw in.refusal(Long.toUnsignedString(count) + " cannot be the number of links of an element");
+        }
+        if (room < count || room > ROOM_MAX) {
+            throw in.refusal(Long.toUnsignedString(room) + " cannot be the room for links of an element");
+        }
+        int[] linked = new int[(int) count];
+        for (int i = 0; i < linked.length; i++) {
+            long other = fields[nextField++];
+            if (other == id) {
                 throw in.refusal("an element of a vector set has a link to itself");
             }
-            Element.linked(record.segment(), at, i, (int) linked);
-            links ^= mixed(Math.min(id, linked), Math.max(id, linked), layer);
+            linked[i] = (int) other;
+            links ^= mixed(Math.min(id, other), Math.max(id, other), layer);
         }
-        return 2L + count;
+        long at = record.length();
+        int ownRoom = Math.max(linked.length, form.linksMax(layer));
+        record.resize(at + Element.linksBytes(ownRoom)).asSlice(at, Element.linksBytes(ownRoom)).fill((byte) 0);
+        Element.room(record.segment(), at, ownRoom);
+        Element.links(record.segment(), at, linked);
     }
 
     private static long mixed(long one, long other, int layer) {

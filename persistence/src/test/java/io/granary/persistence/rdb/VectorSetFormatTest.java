@@ -6,9 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.Layouts;
+import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.channels.Channels;
+import java.nio.channels.ReadableByteChannel;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,6 +80,55 @@ class VectorSetFormatTest {
         }
     }
 
+    /** A number has one, two, five or nine bytes. Any of them may be the last one that has arrived. */
+    @Test
+    void theFieldsOfAnElementMayArriveInParts() throws IOException {
+        long[] ids = {5, 300, 70_000, 5_000_000_000L};
+        StringBuilder value = new StringBuilder("0202" + "0204" + "025000" + "0200");
+        for (long id : ids) {
+            value.append("0501").append("%02x".formatted('a' + id % 7)).append(EAST)
+                    .append("0208").append(number(id)).append("0200" + "0203" + "0220");
+            for (long other : ids) {
+                value.append(other == id ? "" : number(other));
+            }
+            value.append(LENGTH_1);
+        }
+        byte[] bytes = HexFormat.of().parseHex(value + "00");
+        byte[] whole = records(bytes, bytes.length);
+        for (int part = 1; part < bytes.length; part++) {
+            assertThat(records(bytes, part)).as("parts of %d bytes", part).isEqualTo(whole);
+        }
+    }
+
+    private static String number(long value) {
+        return value < 64 ? "02%02x".formatted(value) : value < 1 << 14 ? "02%04x".formatted(1 << 14 | value)
+                : value < 1L << Integer.SIZE ? "0280%08x".formatted(value) : "0281%016x".formatted(value);
+    }
+
+    /** The records of a vector set whose bytes arrive in parts of some length. */
+    private static byte[] records(byte[] bytes, int part) throws IOException {
+        ReadableByteChannel source = Channels.newChannel(new ByteArrayInputStream(bytes) {
+            @Override
+            public synchronized int read(byte[] into, int offset, int length) {
+                return super.read(into, offset, Math.min(length, part));
+            }
+
+            @Override
+            public synchronized int available() {
+                return 0;
+            }
+        });
+        try (RdbInput in = new RdbInput(source, bytes.length); NativeBytes records = new NativeBytes()) {
+            ListpackBuilder builder = new ListpackBuilder(records);
+            RdbEntries entries = VectorSetReader.begin(0, in);
+            for (long i = 0; i < entries.count(); i++) {
+                entries.reader().next(builder);
+            }
+            builder.end();
+            return records.toArray();
+        }
+    }
+
     @Test
     void aLinkThatGoesOnlyOneWayIsRefused() {
         assertThatThrownBy(() -> read(HEADER + element("61", EAST, 1, 2) + element("62", NORTH, 2, 3) + "00").close())
@@ -90,7 +144,12 @@ class VectorSetFormatTest {
         "0202 0202 025000 0201 0201, 1 cannot be the dimension before a projection",
         "0202 0202 025000 0201 0202 050101, the projection of a vector set has a wrong length",
         "0202 0202 025000 0200 050161 050101, a vector of a vector set has a wrong length",
-        "0202 0202 025000 0200 050161 0508000000000000803f 0206 0201 0200 02800000ffff, 65535 cannot be the number of links"
+        "0202 0202 025000 0200 050161 0508000000000000803f 0204 0201 0200 02800000ffff 02800000ffff, 65535 cannot be the number of links",
+        "0202 0202 025000 0200 050161 0508000000000000803f 028001000000, 16777216 cannot be the number of fields",
+        "0202 0202 025000 0200 050161 0508000000000000803f 0204 0201 0200 0201 0220, 1 cannot be the number of links",
+        "0202 0202 025000 0200 050161 0508000000000000803f 0204 0201 0200 0200 0220, an element of a vector set has only 4 fields",
+        "0202 0202 025000 0200 050161 0508000000000000803f 0206 0201 0200 0200 0220 0200 0200, has 6 fields instead of 5",
+        "0202 0202 025000 0200 050161 0508000000000000803f 0206 0201 0200 0200 0420, a value of a module has an unexpected field"
     })
     void aDamagedValueIsRefused(String value, String reason) {
         assertThatThrownBy(() -> read(value.replace(" ", "") + "00".repeat(8)).close())

@@ -20,7 +20,6 @@ import io.granary.slots.tree.IndexTree;
 import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.StandardCharsets;
 
 /**
  * The array type, as the rest of the server uses it. A part of an array is a listpack with an index before each element. The greatest
@@ -49,17 +48,12 @@ public final class ArrayKind implements ValueKind {
     public void digest(SlotStore store, long record, ValueDigest digest) {
         IndexTree tree = store.newTrees().indexed();
         tree.open(store, store.head(record));
-        text(digest, IndexTree.note(tree.head()));
+        digest.ordered(Long.toUnsignedString(IndexTree.note(tree.head())));
         for (boolean more = tree.seekFrom(0); more; more = tree.next()) {
-            text(digest, tree.index());
+            digest.ordered(Long.toUnsignedString(tree.index()));
             PackedElement element = tree.element();
             digest.ordered(element.bytes(), element.offset(), element.length());
         }
-    }
-
-    private static void text(ValueDigest digest, long number) {
-        byte[] text = Long.toUnsignedString(number).getBytes(StandardCharsets.US_ASCII);
-        digest.ordered(MemorySegment.ofArray(text), 0, text.length);
     }
 
     /** The text of an element that Redis stores as a double: the client has sent it with a point or an exponent. */
@@ -91,20 +85,7 @@ public final class ArrayKind implements ValueKind {
     @Override
     public PartSource rest(Trees trees) {
         long cursor = IndexTree.note(trees.indexed().head());
-        return new PartSource() {
-            private boolean written = cursor == 0;
-
-            @Override
-            public boolean next(ListpackBuilder into) {
-                if (written) {
-                    return false;
-                }
-                into.add(CURSOR);
-                into.add(cursor);
-                written = true;
-                return true;
-            }
-        };
+        return cursor == 0 ? PartSource.NONE : PartSource.of(CURSOR, cursor);
     }
 
     @Override
@@ -149,7 +130,7 @@ public final class ArrayKind implements ValueKind {
             }
         }
         if (pairs > 0) {
-            request(effects, store, record, 2 + 2 * pairs, "ARMSET");
+            effects.request(store, record, 2 + 2 * pairs, "ARMSET");
             PackedElement element = new PackedElement();
             for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, 2)) {
                 if (at != cursor) {
@@ -160,13 +141,8 @@ public final class ArrayKind implements ValueKind {
             }
         }
         if (cursor != NOWHERE) {
-            request(effects, store, record, 3, "ARSEEK")
+            effects.request(store, record, 3, "ARSEEK")
                     .arg(Long.toUnsignedString(Listpack.integer(bytes, Listpack.next(bytes, cursor))));
         }
-    }
-
-    private static Effects request(Effects effects, SlotStore store, long record, int argc, String command) {
-        return effects.request(store.database(), argc).arg(command)
-                .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record));
     }
 }

@@ -1,7 +1,6 @@
 package io.granary.slots.array;
 
 import io.granary.resp.Request;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
@@ -17,8 +16,6 @@ import org.jspecify.annotations.Nullable;
  * no index is left.
  */
 final class ArrayValue {
-
-    private static final int ARRAY = ValueType.ARRAY.code;
 
     private final long record;
     private final IndexTree tree;
@@ -44,13 +41,10 @@ final class ArrayValue {
     }
 
     private static @Nullable ArrayValue of(SlotCall call, long record) {
-        if (record == SlotStore.NONE) {
+        if (!call.isPresent(record, ValueType.ARRAY)) {
             return null;
         }
         SlotStore store = call.store();
-        if (store.type(record) != ARRAY) {
-            throw Errors.WRONG_TYPE;
-        }
         IndexTree tree = call.trees().indexed();
         tree.open(store, store.head(record));
         return new ArrayValue(record, tree);
@@ -104,14 +98,7 @@ final class ArrayValue {
 
     /** Reports that elements were removed. Deletes the key if there are no more. */
     void removed(SlotCall call, String event) {
-        boolean empty = count() == 0;
-        if (empty) {
-            call.store().remove(record, call.hash(1));
-        }
-        call.alsoChanged(call.store(), 1, event);
-        if (empty) {
-            call.alsoChanged(call.store(), 1, "del");
-        }
+        call.removed(record, count() == 0, event);
     }
 
     /** Replaces the contents by those of another tree, which was created for the same slot. */

@@ -1,12 +1,11 @@
 package io.granary.slots.array;
 
 import io.granary.slots.command.ExtendedDouble;
+import io.granary.slots.packed.DecimalText;
 import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.PackedElement;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.math.MathContext;
-import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 record ElementNumber(@Nullable ExtendedDouble finite, double other) {
 
     private static final int DIGITS = 17;
-    private static final int EXPONENT_MIN = -4;
     private static final BigInteger LEAST = BigInteger.valueOf(Long.MIN_VALUE);
     private static final BigInteger GREATEST = BigInteger.valueOf(Long.MAX_VALUE);
 
@@ -99,13 +97,6 @@ record ElementNumber(@Nullable ExtendedDouble finite, double other) {
         if (finite.mantissa().signum() == 0) {
             return "0";
         }
-        BigDecimal rounded = exact(finite).round(new MathContext(DIGITS, RoundingMode.HALF_EVEN)).stripTrailingZeros();
-        int exponent = rounded.precision() - rounded.scale() - 1;
-        if (exponent >= EXPONENT_MIN && exponent < DIGITS) {
-            return rounded.toPlainString();
-        }
-        String digits = rounded.unscaledValue().abs().toString();
-        return (rounded.signum() < 0 ? "-" : "") + digits.charAt(0) + (digits.length() > 1 ? "." + digits.substring(1) : "")
-                + (exponent < 0 ? "e-" : "e+") + (Math.abs(exponent) < 10 ? "0" : "") + Math.abs(exponent);
+        return DecimalText.of(exact(finite), DIGITS);
     }
 }

@@ -20,7 +20,6 @@ import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.StandardCharsets;
 
 /**
  * The type of compressed bitmaps, as the rest of the server uses it. A part of a bitmap is a listpack with a number before each {@link
@@ -47,20 +46,15 @@ public final class BitmapKind implements ValueKind {
     @Override
     public void digest(SlotStore store, long record, ValueDigest digest) {
         CompressedBitmap bits = CompressedBitmap.of(store, record);
-        text(digest, bits.length());
+        digest.ordered(Long.toString(bits.length()));
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment room = arena.allocate(Container.BYTES);
             for (long chunk = bits.nextChunk(0); chunk != Bits.NO_CHUNK; chunk = bits.nextChunk(chunk + 1)) {
                 BitString bytes = bits.chunk(chunk, room);
-                text(digest, chunk);
+                digest.ordered(Long.toString(chunk));
                 digest.ordered(bytes.memory(), bytes.offset(), bytes.length());
             }
         }
-    }
-
-    private static void text(ValueDigest digest, long number) {
-        byte[] text = Long.toString(number).getBytes(StandardCharsets.US_ASCII);
-        digest.ordered(MemorySegment.ofArray(text), 0, text.length);
     }
 
     // -- parts
@@ -84,21 +78,7 @@ public final class BitmapKind implements ValueKind {
     /** The length follows the containers. */
     @Override
     public PartSource rest(Trees trees) {
-        long length = IndexTree.note(trees.indexed().head());
-        return new PartSource() {
-            private boolean written;
-
-            @Override
-            public boolean next(ListpackBuilder into) {
-                if (written) {
-                    return false;
-                }
-                into.add(LENGTH);
-                into.add(length);
-                written = true;
-                return true;
-            }
-        };
+        return PartSource.of(LENGTH, IndexTree.note(trees.indexed().head()));
     }
 
     @Override
@@ -130,8 +110,7 @@ public final class BitmapKind implements ValueKind {
 
     @Override
     public void repeat(Effects effects, SlotStore store, long record, MemorySegment bytes, long listpack) {
-        effects.request(store.database(), 3).arg("BITLOADCHUNK")
-                .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record))
+        effects.request(store, record, 3, "BITLOADCHUNK")
                 .argCopy(bytes, listpack, Listpack.bytes(bytes, listpack));
     }
 }

@@ -23,7 +23,6 @@ final class Container {
     /** The bytes of a string with as many bits. */
     static final int BYTES = BITS / Byte.SIZE;
 
-    /** The most bytes of a container. */
     static final int BYTES_MAX = 1 + Short.BYTES + BYTES;
 
     /** A container with more bits that are 1 is no array. */
@@ -33,7 +32,6 @@ final class Container {
     static final byte RUNS = 2;
     static final byte ALL = 3;
 
-    /** The bytes of a run. */
     static final int RUN_BYTES = 2 * Short.BYTES;
 
     private static final int NUMBER = 0xFFFF;

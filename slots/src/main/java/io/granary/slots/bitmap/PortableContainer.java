@@ -21,7 +21,6 @@ public final class PortableContainer implements AutoCloseable {
     /** The bytes of a container with all its bits. */
     public static final int ALL_BYTES = Container.BYTES;
 
-    /** The bytes of a run. */
     public static final int RUN_BYTES = Container.RUN_BYTES;
 
     private static final long ODD_BITS = 0x5555555555555555L;

@@ -117,8 +117,7 @@ public final class BloomKind implements ValueKind {
                 from = header.length();
                 chunk(effects, store, record, 1, start);
                 if (store.expiry(record) >= 0) {
-                    effects.request(store.database(), 3).arg("PEXPIREAT")
-                            .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record)).arg(store.expiry(record));
+                    effects.request(store, record, 3, "PEXPIREAT").arg(store.expiry(record));
                 }
             }
             repeatBits(effects, store, record, tree, header, from - header.length());
@@ -148,8 +147,7 @@ public final class BloomKind implements ValueKind {
     }
 
     private static void chunk(Effects effects, SlotStore store, long record, long iterator, NativeBytes data) {
-        effects.request(store.database(), 4).arg("BF.LOADCHUNK")
-                .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record)).arg(iterator)
+        effects.request(store, record, 4, "BF.LOADCHUNK").arg(iterator)
                 .argCopy(data.segment(), 0, data.length());
     }
 }

@@ -4,7 +4,6 @@ import static io.granary.slots.memory.Layouts.BYTE;
 
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.CommandException;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.EvictionPolicy;
@@ -68,11 +67,8 @@ final class BloomValue {
 
     /** The filters in the record that a look-up has found. */
     static BloomValue of(SlotCall call, long record) {
-        if (record == SlotStore.NONE) {
+        if (!call.isPresent(record, ValueType.BLOOM)) {
             throw NOT_FOUND;
-        }
-        if (!isIn(call, record)) {
-            throw Errors.WRONG_TYPE;
         }
         ChainHeader header = new ChainHeader(call.buffer(HEADER_BUFFER));
         BloomValue value = new BloomValue(call, record, header);
@@ -80,7 +76,6 @@ final class BloomValue {
         return value;
     }
 
-    /** Whether a record has Bloom filters. */
     static boolean isIn(SlotCall call, long record) {
         return record != SlotStore.NONE && call.store().type(record) == ValueType.BLOOM.code;
     }

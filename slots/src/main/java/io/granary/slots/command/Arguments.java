@@ -78,6 +78,15 @@ public final class Arguments {
         return value;
     }
 
+    /** A number of elements whose sign has another meaning. */
+    public static long signedCount(Request request, int i) {
+        long value = integer(request, i);
+        if (value == Long.MIN_VALUE) {
+            throw Errors.err("value is out of range, value must between " + -Long.MAX_VALUE + " and " + Long.MAX_VALUE);
+        }
+        return value;
+    }
+
     /** A 32-bit integer. */
     public static int integer32(Request request, int i) {
         long value = integer(request, i);

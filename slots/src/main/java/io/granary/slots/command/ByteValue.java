@@ -30,7 +30,6 @@ public final class ByteValue {
                 () -> tree.append(store.memory(), store.valueOffset(record), store.valueLength(record)));
     }
 
-    /** Packs the bytes of a leaf. */
     public static void pack(ByteTree tree, long leaf, ListpackBuilder into) {
         tree.show(leaf);
         into.add(tree.memory(), tree.leafAddress(), (int) tree.leafBytes());

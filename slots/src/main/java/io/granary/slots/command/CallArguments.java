@@ -81,7 +81,6 @@ public abstract class CallArguments {
         return Arguments.integer(request, i);
     }
 
-    /** Argument {@code i} as a double. */
     public final double floatArg(int i) {
         return Arguments.decimal(request, i);
     }

@@ -2,6 +2,7 @@ package io.granary.slots.command;
 
 import io.granary.resp.Request;
 import io.granary.slots.keyspace.DatabaseNumbers;
+import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.Listpack;
@@ -90,7 +91,6 @@ public final class Effects implements AutoCloseable {
     private long[] positions = new long[4];
     private int pieces;
     private boolean copying;
-    private long referredBytes;
 
     private static MemorySegment constant(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.US_ASCII);
@@ -127,6 +127,12 @@ public final class Effects implements AutoCloseable {
         length('*', argc);
         count++;
         return this;
+    }
+
+    /** Begins a request with a command and the key of a record. They count in {@code argc}. */
+    public Effects request(SlotStore store, long record, int argc, String command) {
+        return request(store.database(), argc).arg(command)
+                .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record));
     }
 
     /** Adds an argument of ASCII characters. */
@@ -269,7 +275,6 @@ public final class Effects implements AutoCloseable {
         offsets[pieces] = offset;
         lengths[pieces] = length;
         positions[pieces++] = end;
-        referredBytes += length;
     }
 
     private void length(char mark, long value) {
@@ -336,7 +341,6 @@ public final class Effects implements AutoCloseable {
         count = 0;
         slot = NO_SLOT;
         end = 0;
-        referredBytes = 0;
         Arrays.fill(sources, 0, pieces, null);
         if (pieces > KEPT_PIECES) {
             sources = new MemorySegment[KEPT_PIECES];
@@ -369,27 +373,6 @@ public final class Effects implements AutoCloseable {
 
     private boolean wrapped() {
         return count > 1;
-    }
-
-    /** The number of bytes that {@link #write} writes. */
-    public long streamBytes(int selected) {
-        seal();
-        long bytes = end - (long) count * HEAD_BYTES + referredBytes;
-        if (wrapped()) {
-            bytes += MULTI.byteSize() + EXEC.byteSize();
-        }
-        int now = selected;
-        long at = 0;
-        for (int i = 0; i < count; i++) {
-            int database = text.get(INT, at);
-            if (database != NO_DATABASE && database != now) {
-                int digits = digits(database);
-                bytes += SELECT.byteSize() + 1 + digits(digits) + END_BYTES + digits + END_BYTES;
-                now = database;
-            }
-            at += HEAD_BYTES + text.get(LONG, at + Integer.BYTES);
-        }
-        return bytes;
     }
 
     /**

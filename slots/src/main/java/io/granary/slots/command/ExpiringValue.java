@@ -1,10 +1,14 @@
 package io.granary.slots.command;
 
 import io.granary.slots.packed.PackedElement;
+import io.granary.slots.tree.FieldEntry;
 import java.util.function.Consumer;
 
 /** A collection whose elements may expire, whatever its type is. The caller holds the slot's lock. */
 public interface ExpiringValue {
+
+    /** The expiry of an element that never expires. */
+    long NO_EXPIRY = FieldEntry.NO_EXPIRY;
 
     /** The most expired elements that a command removes before other clients are served. */
     int REMOVED_AT_ONCE = 500;

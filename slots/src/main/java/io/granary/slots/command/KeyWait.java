@@ -1,15 +1,14 @@
 package io.granary.slots.command;
 
-import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.DoubleParser;
 import java.math.BigDecimal;
 import java.util.Map;
-import java.util.function.Consumer;
 
 /**
- * Describes a blocked client: the keys that it waits for, and how its blocking command continues.
+ * Describes a blocked client: the keys that it waits for, and how its blocking command continues. After the timeout, the client gets a null
+ * array.
  *
  * @param firstKey the first argument that is a key
  * @param behindKeys the argument behind the last key
@@ -17,31 +16,22 @@ import java.util.function.Consumer;
  * @param timeoutMs the longest wait; 0 for no limit
  * @param again runs the command again when a key may have data. It runs on another thread, with a copy of the request. If it
  *     finds no data, the client continues to wait
- * @param timedOut writes the reply after the timeout
  * @param endsWithoutValue whether {@code again} also runs when a key is removed or gets another type, so that the command can
  *     return an error
  * @param againAtMs unix time at which {@code again} runs even if no key has changed; 0 for never
  * @param resolved what arguments meant when the client was blocked, if they would mean something else later
  */
 public record KeyWait(
-        int firstKey, int behindKeys, ValueType type, long timeoutMs, Body<SlotCall> again, Consumer<ReplyWriter> timedOut,
-        boolean endsWithoutValue, long againAtMs, Map<Integer, byte[]> resolved) {
+        int firstKey, int behindKeys, ValueType type, long timeoutMs, Body<SlotCall> again, boolean endsWithoutValue,
+        long againAtMs, Map<Integer, byte[]> resolved) {
 
     private static final double MS_PER_SECOND = 1000;
     private static final int LONG_DOUBLE_EXPONENT_MAX = 4932;
     private static final int DIGITS_MAX = 5000;
 
-    /** As the other constructor, for a client that continues to wait when a key is removed. */
-    public KeyWait(
-            int firstKey, int behindKeys, ValueType type, long timeoutMs, Body<SlotCall> again, Consumer<ReplyWriter> timedOut) {
-        this(firstKey, behindKeys, type, timeoutMs, again, timedOut, false, 0);
-    }
-
-    /** As the other constructor, for a request that always means the same. */
-    public KeyWait(
-            int firstKey, int behindKeys, ValueType type, long timeoutMs, Body<SlotCall> again, Consumer<ReplyWriter> timedOut,
-            boolean endsWithoutValue, long againAtMs) {
-        this(firstKey, behindKeys, type, timeoutMs, again, timedOut, endsWithoutValue, againAtMs, Map.of());
+    /** As the other constructor, for a request that always means the same, and a client that continues to wait when a key is removed. */
+    public KeyWait(int firstKey, int behindKeys, ValueType type, long timeoutMs, Body<SlotCall> again) {
+        this(firstKey, behindKeys, type, timeoutMs, again, false, 0, Map.of());
     }
 
     /** The arguments with which the client can be blocked again, as if it had been all the time. */

@@ -9,6 +9,7 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.IntegerText;
+import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.Trees;
 import java.lang.foreign.Arena;
@@ -78,6 +79,14 @@ public class SlotCall extends KeyLookup {
         return store().type(record) == ValueType.STRING.code;
     }
 
+    /** Whether a look-up has found a record. Throws an error if the record has another type. */
+    public final boolean isPresent(long record, ValueType type) {
+        if (record != SlotStore.NONE && store().type(record) != type.code) {
+            throw Errors.WRONG_TYPE;
+        }
+        return record != SlotStore.NONE;
+    }
+
     /** Throws an error if a record is not a string. */
     public final void requireString(long record) {
         if (!isString(record)) {
@@ -145,6 +154,29 @@ public class SlotCall extends KeyLookup {
         return record;
     }
 
+    /** Stores an empty listpack under a key that does not exist. The caller must add an element at once. */
+    public final long putEmptyListpack(int keyArg, ValueType type) {
+        Listpack.writeEmpty(scratch, 0);
+        return put(store(), keyArg, SlotStore.NONE, scratch, 0, Listpack.EMPTY_BYTES, Encoding.LISTPACK.kind(type), NO_EXPIRY);
+    }
+
+    /** Reports that elements of the first key were removed, and deletes the key if it is empty. */
+    public final void removed(long record, boolean empty, String event) {
+        if (empty) {
+            store().remove(record, hash(1));
+        }
+        alsoChanged(store(), 1, event);
+        if (empty) {
+            alsoChanged(store(), 1, "del");
+        }
+    }
+
+    /** Deletes a key whose last element was removed. */
+    public final void removeEmpty(int keyArg, long record) {
+        store().remove(record, hash(keyArg));
+        alsoChanged(store(), keyArg, "del");
+    }
+
     /**
      * Stores the value of a record under a key. Any old value of the key is replaced. The caller must then remove the old record:
      * a large value is not copied, but moved from the old record to the new one.
@@ -153,6 +185,23 @@ public class SlotCall extends KeyLookup {
      */
     public final long move(SlotStore from, long source, SlotStore keys, int keyArg, long expiryMs) {
         return take(from, source, keys, keyArg, expiryMs, false);
+    }
+
+    /**
+     * Stores the result of a command, which lies in the workbench, under a key. Any old value of the key is replaced. If the result is
+     * empty, removes the key. Replies the size.
+     *
+     * @param previous the result of the look-up of the key
+     */
+    public final void storeResult(int keyArg, long previous, long result, long size, String event) {
+        if (size > 0) {
+            move(workbench(), result, store(), keyArg, NO_EXPIRY);
+            changed(keyArg, event);
+        } else if (previous != SlotStore.NONE) {
+            store().remove(previous, hash(keyArg));
+            changed(keyArg, "del");
+        }
+        reply().integer(size);
     }
 
     /** As {@link #move}, but the record keeps its value. */
@@ -253,9 +302,17 @@ public class SlotCall extends KeyLookup {
         return false;
     }
 
+    /** Blocks the client until a key has data. If it must not block, it gets a null array at once. */
+    public final void awaitOrReply(KeyWait wait) {
+        if (!await(wait)) {
+            reply().nullArray();
+        }
+    }
+
     /**
-     * Ends a step of a long command, so that other clients are served before the next step. The body must not have written a reply. It then runs again with the same request, and finds the given object in {@link #progress}. This method does not return in
-     * this case. It returns at once if the command has to end in one step, for example in EXEC.
+     * Ends a step of a long command, so that other clients are served before the next step. The body must not have written a reply.
+     * It then runs again with the same request, and finds the given object in {@link #progress}. This method does not return in this case.
+     * It returns at once if the command has to end in one step, for example in EXEC.
      */
     public void pause(Progress progress) {}
 

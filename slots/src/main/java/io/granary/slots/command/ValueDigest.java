@@ -1,6 +1,7 @@
 package io.granary.slots.command;
 
 import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
 
 /**
  * Receives the elements of one value for DEBUG DIGEST. Values with an order call {@link #ordered} for each element. The other
@@ -11,6 +12,12 @@ public interface ValueDigest {
 
     /** Adds the next element of a value with an order. */
     void ordered(MemorySegment bytes, long offset, long length);
+
+    /** Adds a text of ASCII characters as the next element of a value with an order. */
+    default void ordered(String text) {
+        byte[] bytes = text.getBytes(StandardCharsets.US_ASCII);
+        ordered(MemorySegment.ofArray(bytes), 0, bytes.length);
+    }
 
     /** Adds an element of a value without an order. The element has only one string. */
     void unordered(MemorySegment bytes, long offset, long length);

@@ -24,7 +24,6 @@ public enum GeoUnit {
         return of(call.request().toText(arg), () -> Errors.err("unsupported unit provided. please use M, KM, FT, MI"));
     }
 
-    /** The unit with this name. */
     public static GeoUnit of(String name, Supplier<CommandException> unknown) {
         return Arrays.stream(values()).filter(unit -> unit.name().equalsIgnoreCase(name)).findFirst().orElseThrow(unknown);
     }

@@ -1,8 +1,5 @@
 package io.granary.slots.hash;
 
-import io.granary.slots.command.Arguments;
-import io.granary.slots.command.CommandException;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 
 /**
@@ -14,25 +11,14 @@ import io.granary.slots.command.SlotCall;
  */
 record FieldArguments(int first, int count, int step) {
 
-    private static final CommandException MISSING =
-            Errors.err("Mandatory argument FIELDS is missing or not at the right position");
-    private static final CommandException MISMATCH =
-            Errors.err("The `numfields` parameter must match the number of arguments");
-    private static final CommandException WRONG_NUMBER = Errors.err("Number of fields must be a positive integer");
-
     /** Reads the arguments of a command without options: FIELDS is the second one, and the fields are the last ones. */
     static FieldArguments of(SlotCall call) {
-        if (!call.is(2, "FIELDS")) {
-            throw MISSING;
-        }
-        long count = Arguments.integer(call.request(), 3, WRONG_NUMBER);
-        if (count <= 0) {
-            throw WRONG_NUMBER;
-        }
-        if (count != call.argc() - 4) {
-            throw MISMATCH;
-        }
-        return new FieldArguments(4, (int) count, 1);
+        return new FieldArguments(4, HashFields.FAMILY.count(call), 1);
+    }
+
+    /** The first ones of these fields. */
+    FieldArguments first(int fields) {
+        return new FieldArguments(first, fields, step);
     }
 
     /** The argument behind the fields. */

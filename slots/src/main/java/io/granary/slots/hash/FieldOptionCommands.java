@@ -13,10 +13,14 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.members.MemberFamily;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** HGETDEL, HGETEX and HSETEX of Redis 8. In one step, they read or set fields, and change their expiry or remove them. */
+/**
+ * HGETDEL, HGETEX and HSETEX of Redis 8. In one step, they read or set fields, and change their expiry or remove them. If memory runs out,
+ * they report and replicate what they have done with the first fields.
+ */
 public final class FieldOptionCommands {
 
     private static final String COMPLEXITY = "O(N) where N is the number of specified fields";
@@ -48,27 +52,34 @@ public final class FieldOptionCommands {
         FieldArguments fields = FieldArguments.of(call);
         Request request = call.request();
         call.reply().array(fields.count());
-        for (int i = 0; i < fields.count(); i++) {
-            int arg = fields.field(i);
-            replyValue(call, hash, arg);
-            if (hash != null && hash.size() > 0 && hash.remove(request.bytes(), request.offset(arg), request.length(arg))) {
-                call.field(arg);
-                call.changedMany(1);
+        int done = 0;
+        try {
+            for (; done < fields.count(); done++) {
+                int arg = fields.field(done);
+                replyValue(call, hash, arg);
+                if (hash != null && hash.size() > 0 && hash.remove(request.bytes(), request.offset(arg), request.length(arg))) {
+                    call.field(arg);
+                    call.changedMany(1);
+                }
+            }
+        } finally {
+            if (hash != null) {
+                reportRemoved(call, hash, fields.first(done));
             }
         }
-        if (hash == null) {
-            return;
-        }
+    }
+
+    private static void reportRemoved(SlotCall call, HashValue hash, FieldArguments fields) {
         if (call.changes() > 0) {
             call.alsoChanged(call.store(), 1, "hdel");
             if (call.recording()) {
-                Effects effects = call.rewrite(2 + fields.count()).arg("HDEL").arg(request, 1);
+                Effects effects = call.rewrite(2 + fields.count()).arg("HDEL").arg(call.request(), 1);
                 for (int i = 0; i < fields.count(); i++) {
-                    effects.arg(request, fields.field(i));
+                    effects.arg(call.request(), fields.field(i));
                 }
             }
         }
-        LiveFields.removeIfEmpty(call, hash);
+        MemberFamily.removeIfEmpty(call, 1, hash);
     }
 
     /** Replies the value of a field. A hash whose last field has been removed has no more values. */
@@ -89,20 +100,27 @@ public final class FieldOptionCommands {
         if (hash != null && option.given()) {
             hash.addExpiries();
         }
-        for (int i = 0; i < fields.count(); i++) {
-            replyValue(call, hash, fields.field(i));
-            if (hash != null && hash.size() > 0 && option.given()) {
-                change(call, hash, option, fields.field(i));
+        int done = 0;
+        try {
+            for (; done < fields.count(); done++) {
+                replyValue(call, hash, fields.field(done));
+                if (hash != null && hash.size() > 0 && option.given()) {
+                    change(call, hash, option, fields.field(done));
+                }
+            }
+        } finally {
+            if (hash != null) {
+                reportExpiries(call, hash, option, fields.first(done));
             }
         }
-        if (hash == null) {
-            return;
-        }
+    }
+
+    private static void reportExpiries(SlotCall call, HashValue hash, FieldExpiryOption option, FieldArguments fields) {
         if (call.changes() > 0) {
             call.alsoChanged(call.store(), 1, option.isPast(call) ? "hdel" : option.word() ? "hpersist" : "hexpire");
             repeatExpiry(call, option, fields);
         }
-        LiveFields.removeIfEmpty(call, hash);
+        MemberFamily.removeIfEmpty(call, 1, hash);
     }
 
     /** Gives a field the expiry of HGETEX, or removes the field if the expiry has passed. */
@@ -114,7 +132,7 @@ public final class FieldOptionCommands {
         if (option.isPast(call)) {
             hash.remove(request.bytes(), request.offset(arg), request.length(arg));
         } else if (hash.expiryMs() != option.expiryMs()) {
-            hash.expire(request.bytes(), request.offset(arg), request.length(arg), option.expiryMs());
+            hash.expire(request.bytes(), request.offset(arg), request.length(arg), option.expiryMs(), call.settings().limits());
         } else {
             return;
         }
@@ -153,12 +171,27 @@ public final class FieldOptionCommands {
             return;
         }
         HashValue hash = HashValue.toWriteOrCreate(call, 1);
-        hash.expect(fields.count(), HashCommands.longest(call.request(), fields.first()), call.settings().limits());
-        if (option.given() && !option.word()) {
-            hash.addExpiries();
+        int done = 0;
+        try {
+            hash.expect(fields.count(), HashCommands.longest(call.request(), fields.first()), call.settings().limits());
+            if (option.given() && !option.word()) {
+                hash.addExpiries();
+            }
+            for (; done < fields.count(); done++) {
+                set(call, hash, option, fields.field(done));
+            }
+        } finally {
+            reportSet(call, hash, option, fields.first(done));
         }
-        for (int i = 0; i < fields.count(); i++) {
-            set(call, hash, option, fields.field(i));
+        call.reply().integer(1);
+    }
+
+    private static void reportSet(SlotCall call, HashValue hash, FieldExpiryOption option, FieldArguments fields) {
+        if (fields.count() == 0) {
+            if (hash.size() == 0) {
+                call.store().remove(hash.record(), call.hash(1));
+            }
+            return;
         }
         note(call, fields);
         call.alsoChanged(call.store(), 1, "hset");
@@ -169,8 +202,7 @@ public final class FieldOptionCommands {
         if (call.recording()) {
             repeatSet(call, option, fields);
         }
-        LiveFields.removeIfEmpty(call, hash);
-        call.reply().integer(1);
+        MemberFamily.removeIfEmpty(call, 1, hash);
     }
 
     private static void note(SlotCall call, FieldArguments fields) {

@@ -17,6 +17,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.members.MemberFamily;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.PackedElement;
 import java.util.List;
@@ -163,21 +164,7 @@ public final class HashCommands {
     }
 
     private static void hdel(SlotCall call) {
-        Request request = call.request();
-        HashValue hash = HashValue.toWrite(call, 1);
-        if (hash != null) {
-            for (int i = 2; i < call.argc() && hash.size() > 0; i++) {
-                if (hash.remove(request.bytes(), request.offset(i), request.length(i))) {
-                    call.field(i);
-                    call.changedMany(1);
-                }
-            }
-            if (call.changes() > 0) {
-                call.alsoChanged(call.store(), 1, "hdel");
-                LiveFields.removeIfEmpty(call, hash);
-            }
-        }
-        call.reply().integer(call.changes());
+        HashFields.FAMILY.remove(call);
     }
 
     // -- reading
@@ -188,7 +175,7 @@ public final class HashCommands {
             call.reply().nullBulk();
         } else {
             replyValue(call, hash, 2);
-            LiveFields.removeIfEmpty(call, hash);
+            MemberFamily.removeIfEmpty(call, 1, hash);
         }
     }
 
@@ -219,7 +206,7 @@ public final class HashCommands {
         if (hash != null && hash.size() < before) {
             // as in Redis, there is one event for all expired fields
             call.alsoChanged(call.store(), 1, "hexpired");
-            LiveFields.removeIfEmpty(call, hash);
+            MemberFamily.removeIfEmpty(call, 1, hash);
         }
     }
 
@@ -233,7 +220,7 @@ public final class HashCommands {
         boolean found = hash != null && LiveFields.find(call, hash, 2);
         call.reply().integer(found ? 1 : 0);
         if (hash != null) {
-            LiveFields.removeIfEmpty(call, hash);
+            MemberFamily.removeIfEmpty(call, 1, hash);
         }
     }
 
@@ -241,7 +228,7 @@ public final class HashCommands {
         HashValue hash = HashValue.toRead(call, 1);
         call.reply().integer(hash != null && LiveFields.find(call, hash, 2) ? hash.value().length() : 0);
         if (hash != null) {
-            LiveFields.removeIfEmpty(call, hash);
+            MemberFamily.removeIfEmpty(call, 1, hash);
         }
     }
 

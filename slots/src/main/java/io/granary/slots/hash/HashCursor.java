@@ -55,7 +55,7 @@ final class HashCursor {
         element = Listpack.next(memory, element);
         expiryMs = HashValue.NO_EXPIRY;
         if (step == 3) {
-            expiryMs = HashValue.expiry(Listpack.integer(memory, element));
+            expiryMs = HashValue.expiry(memory, element);
             element = Listpack.next(memory, element);
         }
         return true;

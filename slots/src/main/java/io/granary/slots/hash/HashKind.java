@@ -79,7 +79,7 @@ public final class HashKind implements ValueKind {
             field.read(bytes, at);
             of.read(bytes, valueAt);
             value.expect(1, Math.max(field.length(), of.length()), limits);
-            long expiryMs = HashValue.expiry(Listpack.integer(bytes, Listpack.next(bytes, valueAt)));
+            long expiryMs = HashValue.expiry(bytes, Listpack.next(bytes, valueAt));
             value.put(field.bytes(), field.offset(), field.length(), of.bytes(), of.offset(), of.length(), expiryMs,
                     limits);
         }
@@ -89,8 +89,7 @@ public final class HashKind implements ValueKind {
     @Override
     public void repeat(Effects effects, SlotStore store, long record, MemorySegment bytes, long listpack) {
         int fields = (int) (Listpack.count(bytes, listpack) / STEP);
-        effects.request(store.database(), 2 + 2 * fields).arg("HSET")
-                .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record));
+        effects.request(store, record, 2 + 2 * fields, "HSET");
         PackedElement element = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
             argument(effects, element.read(bytes, at));
@@ -99,8 +98,7 @@ public final class HashKind implements ValueKind {
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
             long expiryMs = Listpack.integer(bytes, Listpack.skip(bytes, at, 2));
             if (expiryMs > 0) {
-                effects.request(store.database(), 6).arg("HPEXPIREAT")
-                        .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record))
+                effects.request(store, record, 6, "HPEXPIREAT")
                         .arg(expiryMs).arg("FIELDS").arg(1);
                 argument(effects, element.read(bytes, at));
             }

@@ -13,6 +13,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.ExtendedDouble;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.members.MemberFamily;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.PackedElement;
@@ -67,7 +68,7 @@ public final class HashNumberCommands {
         try {
             hash.put(request.bytes(), request.offset(2), request.length(2), text, 0, length, expiryMs, call.settings().limits());
         } catch (MemoryExhaustedException full) {
-            LiveFields.removeIfEmpty(call, hash);
+            MemberFamily.removeIfEmpty(call, 1, hash);
             throw full;
         }
     }

@@ -4,6 +4,7 @@ import static io.granary.slots.command.CommandFlag.READONLY;
 import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.RO;
 
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.ElementScan;
 import io.granary.slots.command.Errors;
@@ -47,10 +48,7 @@ public final class HashRandomCommands {
             }
             return;
         }
-        long count = call.integerArg(2);
-        if (count == Long.MIN_VALUE) {
-            throw Errors.err("value is out of range, value must between " + -Long.MAX_VALUE + " and " + Long.MAX_VALUE);
-        }
+        long count = Arguments.signedCount(call.request(), 2);
         if (call.argc() > 4 || call.argc() == 4 && !call.is(3, "WITHVALUES")) {
             throw Errors.SYNTAX;
         }
@@ -67,7 +65,7 @@ public final class HashRandomCommands {
      */
     private static @Nullable HashValue withoutExpired(SlotCall call) {
         HashValue hash = HashValue.toRead(call, 1);
-        return hash == null || LiveFields.removeExpired(call, hash) || live(call, hash) == 0 ? null : hash;
+        return hash == null || HashFields.FAMILY.removeExpired(call, 1, hash) || live(call, hash) == 0 ? null : hash;
     }
 
     private static void replyMany(SlotCall call, long count, boolean withValues) {

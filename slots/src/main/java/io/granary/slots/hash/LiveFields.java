@@ -1,7 +1,6 @@
 package io.granary.slots.hash;
 
 import io.granary.resp.Request;
-import io.granary.slots.command.ExpiringValue;
 import io.granary.slots.command.SlotCall;
 import org.jspecify.annotations.Nullable;
 
@@ -49,43 +48,5 @@ final class LiveFields {
             call.alsoChanged(call.store(), 1, event);
         }
         return false;
-    }
-
-    /** Removes all expired fields, if this node may do so. Returns whether the hash is empty and its key was removed. */
-    static boolean removeExpired(SlotCall call, HashValue hash) {
-        if (!hash.mayHaveExpired(call.nowMs()) || !call.mayRemoveExpired()) {
-            return false;
-        }
-        Request request = call.request();
-        int removed;
-        do {
-            removed = hash.expire(call.nowMs(), ExpiringValue.REMOVED_AT_ONCE, field -> {
-                if (call.recording()) {
-                    call.precede(3).arg("HDEL").arg(request, 1).argCopy(field.bytes(), field.offset(), field.length());
-                }
-                call.store().expiredField();
-                call.field(field.bytes(), field.offset(), field.length());
-            });
-            if (removed > 0) {
-                call.alsoChanged(call.store(), 1, "hexpired");
-            }
-            if (removeIfEmpty(call, hash)) {
-                return true;
-            }
-            if (removed == ExpiringValue.REMOVED_AT_ONCE) {
-                call.beginAgain();
-            }
-        } while (removed == ExpiringValue.REMOVED_AT_ONCE);
-        return false;
-    }
-
-    /** Removes the key if the hash is empty. Returns whether it was. */
-    static boolean removeIfEmpty(SlotCall call, HashValue hash) {
-        if (hash.size() > 0) {
-            return false;
-        }
-        call.store().remove(hash.record(), call.hash(1));
-        call.alsoChanged(call.store(), 1, "del");
-        return true;
     }
 }

@@ -14,6 +14,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.members.MemberFamily;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -76,7 +77,7 @@ public final class SuggestionCommands {
             hash.put(request.bytes(), request.offset(2), request.length(2), bytes, 0, value.length, HashValue.NO_EXPIRY,
                     call.settings().limits());
         } catch (MemoryExhaustedException full) {
-            LiveFields.removeIfEmpty(call, hash);
+            MemberFamily.removeIfEmpty(call, 1, hash);
             throw full;
         }
         call.field(2);
@@ -94,7 +95,7 @@ public final class SuggestionCommands {
         if (hash != null && found) {
             call.field(2);
             call.changed(1, "hdel");
-            LiveFields.removeIfEmpty(call, hash);
+            MemberFamily.removeIfEmpty(call, 1, hash);
             if (call.recording()) {
                 call.rewrite(3).arg("HDEL").arg(request, 1).arg(request, 2);
             }

@@ -63,6 +63,7 @@ public final class JsonArrayCommands {
                 .keys(RO));
 
     private static final String EXPECTED = "not an array";
+    private static final CommandException NO_ARRAY = new CommandException("ERR Path does not exist or " + EXPECTED);
     private static final CommandException OUT_OF_BOUNDS = new CommandException("ERR index out of bounds");
 
     private JsonArrayCommands() {}
@@ -251,21 +252,6 @@ public final class JsonArrayCommands {
     }
 
     private static void length(SlotCall call) {
-        JsonPath path = call.argc() > 2 ? PathParser.parse(call, 2) : JsonPath.LEGACY_ROOT;
-        Document document = JsonValue.toRead(call, 1);
-        if (document == null) {
-            if (!path.legacy()) {
-                throw JsonValue.NO_KEY;
-            }
-            call.reply().nullBulk();
-        } else if (path.legacy()) {
-            long first = PathSearch.first(document, path);
-            if (first < 0 || document.type(first) != JsonType.ARRAY) {
-                throw new CommandException("ERR Path does not exist" + (first < 0 ? "" : " or " + EXPECTED));
-            }
-            call.reply().integer(document.count(first));
-        } else {
-            JsonReply.numbers(call, document, PathSearch.all(document, path), JsonType.ARRAY, document::count);
-        }
+        JsonReply.lengths(call, JsonType.ARRAY, NO_ARRAY);
     }
 }

@@ -135,15 +135,13 @@ public final class JsonKind implements ValueKind {
         if (!FormCheck.isComplete(new Document().at(tree))) {
             return;
         }
-        MemorySegment memory = store.memory();
         try (NativeBytes text = new NativeBytes()) {
             write(store, record, text);
-            effects.request(store.database(), 4).arg("JSON.SET").argCopy(memory, store.keyOffset(record), store.keyLength(record))
+            effects.request(store, record, 4, "JSON.SET")
                     .arg("$").argCopy(text.segment(), 0, text.length());
         }
         if (store.expiry(record) >= 0) {
-            effects.request(store.database(), 3).arg("PEXPIREAT")
-                    .argCopy(memory, store.keyOffset(record), store.keyLength(record)).arg(store.expiry(record));
+            effects.request(store, record, 3, "PEXPIREAT").arg(store.expiry(record));
         }
     }
 }

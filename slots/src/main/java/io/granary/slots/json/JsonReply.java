@@ -1,12 +1,16 @@
 package io.granary.slots.json;
 
 import io.granary.resp.ReplyWriter;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.json.document.Document;
 import io.granary.slots.json.document.JsonType;
 import io.granary.slots.json.document.TextWriter;
 import io.granary.slots.json.document.TextWriter.Layout;
+import io.granary.slots.json.path.JsonPath;
 import io.granary.slots.json.path.Matches;
+import io.granary.slots.json.path.PathParser;
+import io.granary.slots.json.path.PathSearch;
 import io.granary.slots.packed.NativeBytes;
 import java.util.function.LongUnaryOperator;
 
@@ -69,6 +73,32 @@ final class JsonReply {
                 call.reply().nullBulk();
             }
         }
+    }
+
+    /** Replies the lengths of the strings or arrays at a path, which argument 2 may contain. {@code otherType} is an error for old paths. */
+    static void lengths(SlotCall call, JsonType type, CommandException otherType) {
+        JsonPath path = call.argc() > 2 ? PathParser.parse(call, 2) : JsonPath.LEGACY_ROOT;
+        Document document = JsonValue.toRead(call, 1);
+        if (document == null) {
+            if (!path.legacy()) {
+                throw JsonValue.NO_KEY;
+            }
+            call.reply().nullBulk();
+            return;
+        }
+        LongUnaryOperator length = type == JsonType.STRING ? document::textLength : document::count;
+        if (!path.legacy()) {
+            numbers(call, document, PathSearch.all(document, path), type, length);
+            return;
+        }
+        long first = PathSearch.first(document, path);
+        if (first < 0) {
+            throw new CommandException("ERR Path does not exist");
+        }
+        if (document.type(first) != type) {
+            throw otherType;
+        }
+        call.reply().integer(length.applyAsLong(first));
     }
 
     /** Writes a value in RESP3. */

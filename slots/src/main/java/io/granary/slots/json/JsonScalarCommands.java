@@ -18,7 +18,6 @@ import io.granary.slots.json.document.DocumentBuilder;
 import io.granary.slots.json.document.JsonType;
 import io.granary.slots.json.path.JsonPath;
 import io.granary.slots.json.path.PathParser;
-import io.granary.slots.json.path.PathSearch;
 import io.granary.slots.packed.NativeBytes;
 import java.util.List;
 
@@ -94,25 +93,7 @@ public final class JsonScalarCommands {
     }
 
     private static void length(SlotCall call) {
-        JsonPath path = call.argc() > 2 ? PathParser.parse(call, 2) : JsonPath.LEGACY_ROOT;
-        Document document = JsonValue.toRead(call, 1);
-        if (document == null) {
-            if (!path.legacy()) {
-                throw JsonValue.NO_KEY;
-            }
-            call.reply().nullBulk();
-        } else if (path.legacy()) {
-            long first = PathSearch.first(document, path);
-            if (first < 0) {
-                throw new CommandException("ERR Path does not exist");
-            }
-            if (document.type(first) != JsonType.STRING) {
-                throw NO_STRING;
-            }
-            call.reply().integer(document.textLength(first));
-        } else {
-            JsonReply.numbers(call, document, PathSearch.all(document, path), JsonType.STRING, document::textLength);
-        }
+        JsonReply.lengths(call, JsonType.STRING, NO_STRING);
     }
 
     // -- booleans

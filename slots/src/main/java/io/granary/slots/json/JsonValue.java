@@ -40,7 +40,6 @@ public final class JsonValue {
         return record == SlotStore.NONE ? null : document(call, record);
     }
 
-    /** The document in a record. */
     static Document document(SlotCall call, long record) {
         requireDocument(call, record);
         return document(call.store(), record, call.trees());

@@ -70,7 +70,6 @@ final class SortedElements implements AutoCloseable {
         });
     }
 
-    /** Sorts by weights that are strings. */
     void sortByString(boolean descending) {
         sort(descending, (one, two) -> {
             long first = Listpack.next(bytes.segment(), one);
@@ -89,7 +88,6 @@ final class SortedElements implements AutoCloseable {
         return Double.longBitsToDouble(Listpack.integer(bytes.segment(), Listpack.skip(bytes.segment(), place, 2)));
     }
 
-    /** Compares two strings. */
     private int compare(long one, long two) {
         element.read(bytes.segment(), one);
         other.read(bytes.segment(), two);

@@ -30,10 +30,6 @@ public final class ActiveExpiry {
     private final long[] averageTtlMs;
     private int keysPerRound;
 
-    public ActiveExpiry(Keyspace keyspace) {
-        this(keyspace, () -> true, () -> 1);
-    }
-
     /**
      * @param allowed called with a slot's lock held; returns false while expired keys of this slot must not be removed
      * @param effort {@code active-expire-effort}, from 1 to 10

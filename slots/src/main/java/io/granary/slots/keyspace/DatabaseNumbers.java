@@ -49,7 +49,6 @@ public final class DatabaseNumbers {
         return isStandalone(database) ? StandaloneDatabases.slotOf(database) : 0;
     }
 
-    /** The slot of a key. */
     public int slotOf(int database, MemorySegment key, long offset, int length) {
         return areDistributed(database) ? Slot.of(key, offset, length) : homeSlot(database);
     }

@@ -43,18 +43,8 @@ public final class Eviction {
 
     private record Settings(EvictionPolicy policy, int samples, int lfuDecayMinutes) {}
 
-    public Eviction(Keyspace keyspace) {
-        this(keyspace, () -> true);
-    }
-
-    /** {@code allowed} is also called with a slot's lock held. It returns false while no key may be evicted. */
-    public Eviction(Keyspace keyspace, BooleanSupplier allowed) {
-        this(keyspace, allowed, () -> false);
-    }
-
     /**
-     * As the other constructor.
-     *
+     * @param allowed also called with a slot's lock held; returns false while no key may be evicted
      * @param tolerant whether the limit may stay exceeded if only blessed keys are left. Then the search for other keys is short, because
      *     each write repeats it
      */
@@ -77,11 +67,6 @@ public final class Eviction {
     /** Sets the policy. It takes effect with the next call of {@link #makeRoom}. */
     public void configure(EvictionPolicy policy, int samples, int lfuDecayMinutes) {
         settings = new Settings(policy, samples, lfuDecayMinutes);
-    }
-
-    /** As the next method, but without a time limit. */
-    public boolean makeRoom(long limit, long nowMs, RandomGenerator random, StoreVisitor visitor) {
-        return makeRoom(limit, nowMs, random, () -> false, visitor);
     }
 
     /** As the next method, until at most {@code limit} bytes are used. */

@@ -361,7 +361,6 @@ public final class Keyspace implements AutoCloseable {
         return hidden.contains(slot);
     }
 
-    /** The publisher of the events of all keys. */
     public KeyEvents events() {
         return events;
     }
@@ -370,7 +369,6 @@ public final class Keyspace implements AutoCloseable {
         return stats;
     }
 
-    /** The memory groups of the keys. */
     public MemoryGroups groups() {
         return groups;
     }

@@ -28,7 +28,6 @@ public final class MemoryGroups {
     /** The number of a record that counts for no group. */
     static final int NONE = 0;
 
-    /** The number of the default group. */
     public static final int DEFAULT = 1;
 
     /** One more than the highest number of a group. */

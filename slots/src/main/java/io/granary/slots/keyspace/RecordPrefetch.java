@@ -44,7 +44,6 @@ public final class RecordPrefetch {
         places = new long[keysMax];
     }
 
-    /** Adds a key by its hash. */
     public void add(SlotStore store, long hash) {
         hashes[count] = hash;
         places[count++] = store.table().bucketToTouch(hash);

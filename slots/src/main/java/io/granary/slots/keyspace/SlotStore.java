@@ -157,16 +157,9 @@ public final class SlotStore extends WritableRecords {
     // -- expiry
 
     /**
-     * Continues the search for expired records and removes them. Looks at about {@code budget} records with an expiry. Returns
-     * the number of records removed.
+     * Continues the search for expired records and removes them. Looks at about {@code budget} records with an expiry and no more than
+     * {@code maxBuckets} buckets, and goes round the table at most once.
      */
-    public int expire(long nowMs, int budget, RecordVisitor visitor) {
-        ExpirySample sample = new ExpirySample();
-        expire(nowMs, budget, Integer.MAX_VALUE, sample, visitor);
-        return sample.expired;
-    }
-
-    /** As above, but looks at no more than {@code maxBuckets} buckets, and goes round the table at most once. */
     void expire(long nowMs, int budget, int maxBuckets, ExpirySample sample, RecordVisitor visitor) {
         long buckets = Math.min(maxBuckets, table.allBuckets());
         int enough = sample.looked + budget;

@@ -79,7 +79,6 @@ public final class StandaloneDatabases {
         return (index - FIRST) / COUNT;
     }
 
-    /** The index of the first database of a server. */
     public static int firstOfServer(int server) {
         return FIRST + server * COUNT;
     }

@@ -8,7 +8,6 @@ import static io.granary.slots.command.KeyFlag.DELETE;
 import static io.granary.slots.command.KeyFlag.INSERT;
 import static io.granary.slots.command.KeyFlag.RW;
 
-import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Body;
 import io.granary.slots.command.Command;
@@ -18,7 +17,6 @@ import io.granary.slots.command.MultiPop;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.ValueType;
 import java.util.List;
-import java.util.function.Consumer;
 
 /** The pops and moves that wait for an element if there is none. They are replicated as their variants that do not wait. */
 public final class BlockingListCommands {
@@ -87,23 +85,21 @@ public final class BlockingListCommands {
                 return;
             }
         }
-        await(call, 1, timeoutArg, timeoutMs, again, ReplyWriter::nullArray);
-    }
-
-    /** Makes the client wait. If it may not wait, as in a transaction, replies at once that there is no element. */
-    private static void await(
-            SlotCall call, int firstKey, int behindKeys, long timeoutMs, Body<SlotCall> again, Consumer<ReplyWriter> atOnce) {
-        KeyWait wait = new KeyWait(firstKey, behindKeys, ValueType.LIST, timeoutMs, again, ReplyWriter::nullArray);
-        if (!call.await(wait)) {
-            atOnce.accept(call.reply());
-        }
+        call.awaitOrReply(new KeyWait(1, timeoutArg, ValueType.LIST, timeoutMs, again));
     }
 
     private static void blmpop(SlotCall call) {
         MultiPop<ListEnd> pop = MultiPop.of(call, 2, ListEnd::of);
         long timeoutMs = KeyWait.timeoutMs(call, 1);
         if (!ListCommands.popFirst(call, pop)) {
-            await(call, pop.firstKey(), pop.behindKeys(), timeoutMs, BlockingListCommands::blmpop, ReplyWriter::nullArray);
+            call.awaitOrReply(new KeyWait(pop.firstKey(), pop.behindKeys(), ValueType.LIST, timeoutMs, BlockingListCommands::blmpop));
+        }
+    }
+
+    /** Makes the client wait for an element. If it may not wait, as in a transaction, replies at once that there is none. */
+    private static void awaitMove(SlotCall call, long timeoutMs, Body<SlotCall> again) {
+        if (!call.await(new KeyWait(1, 2, ValueType.LIST, timeoutMs, again))) {
+            call.reply().nullBulk();
         }
     }
 
@@ -112,7 +108,7 @@ public final class BlockingListCommands {
         ListEnd to = ListEnd.of(call, 4);
         long timeoutMs = KeyWait.timeoutMs(call, 5);
         if (!ListCommands.move(call, from, to)) {
-            await(call, 1, 2, timeoutMs, BlockingListCommands::blmove, ReplyWriter::nullBulk);
+            awaitMove(call, timeoutMs, BlockingListCommands::blmove);
         } else if (call.recording()) {
             Request request = call.request();
             call.rewrite(5).arg("LMOVE").arg(request, 1).arg(request, 2).arg(request, 3).arg(request, 4);
@@ -122,7 +118,7 @@ public final class BlockingListCommands {
     private static void brpoplpush(SlotCall call) {
         long timeoutMs = KeyWait.timeoutMs(call, 3);
         if (!ListCommands.move(call, ListEnd.RIGHT, ListEnd.LEFT)) {
-            await(call, 1, 2, timeoutMs, BlockingListCommands::brpoplpush, ReplyWriter::nullBulk);
+            awaitMove(call, timeoutMs, BlockingListCommands::brpoplpush);
         } else if (call.recording()) {
             call.rewrite(3).arg("RPOPLPUSH").arg(call.request(), 1).arg(call.request(), 2);
         }

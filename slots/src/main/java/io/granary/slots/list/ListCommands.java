@@ -163,8 +163,7 @@ public final class ListCommands {
     /** Updates a list after a removal. An empty list loses its key. A list that has become small may get its first encoding again. */
     static void afterRemoval(SlotCall call, int keyArg, ListValue list) {
         if (list.size() == 0) {
-            call.store().remove(list.record(), call.hash(keyArg));
-            call.alsoChanged(call.store(), keyArg, "del");
+            call.removeEmpty(keyArg, list.record());
         } else {
             list.shrink(call.settings().limits());
         }
@@ -220,7 +219,9 @@ public final class ListCommands {
         }
         long targetRecord = call.lookupWrite(2);
         ListValue target = targetRecord == source.record() ? source : ListValue.of(call, 2, targetRecord);
-        ListCursor cursor = source.from(from == ListEnd.LEFT ? 0 : source.size() - 1, false);
+        long moved = from == ListEnd.LEFT ? 0 : source.size() - 1;
+        source.prepareRemoval(moved, 1);
+        ListCursor cursor = source.from(moved, false);
         cursor.next();
         PackedElement element = cursor.element();
         try (Arena arena = Arena.ofConfined()) {

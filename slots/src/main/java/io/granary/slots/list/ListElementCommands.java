@@ -12,10 +12,12 @@ import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.resp.Request;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.List;
 
 /** The commands that read and change elements of a list by their index or value. */
@@ -186,7 +188,7 @@ public final class ListElementCommands {
                 list.remove(0, size);
             } else {
                 list.remove(last + 1, size - last - 1);
-                list.remove(0, first);
+                removeFirst(call, list, first, last, size);
             }
             call.changedMany(size - kept);
             call.alsoChanged(call.store(), 1, "ltrim");
@@ -195,22 +197,51 @@ public final class ListElementCommands {
         call.reply().ok();
     }
 
+    /** Removes the elements in front of those that LTRIM keeps. If memory runs out, replicates that those behind them are removed. */
+    private static void removeFirst(SlotCall call, ListValue list, long first, long last, long size) {
+        try {
+            list.remove(0, first);
+        } catch (MemoryExhaustedException full) {
+            if (list.size() < size) {
+                call.changedMany(size - list.size());
+                call.alsoChanged(call.store(), 1, "ltrim");
+                if (call.recording()) {
+                    call.rewrite(4).arg("LTRIM").arg(call.request(), 1).arg(0).arg(last);
+                }
+            }
+            throw full;
+        }
+    }
+
     private static void lrem(SlotCall call) {
         Request request = call.request();
-        long count = call.integerArg(2);
-        if (count == Long.MIN_VALUE) {
-            throw Errors.err("value is out of range, value must between " + -Long.MAX_VALUE + " and " + Long.MAX_VALUE);
-        }
+        long count = Arguments.signedCount(call.request(), 2);
         ListValue list = ListValue.toWrite(call, 1);
         if (list != null) {
-            long removed = list.removeEqual(
-                    request.bytes(), request.offset(3), request.length(3), count == 0 ? Long.MAX_VALUE : Math.abs(count), count < 0);
-            if (removed > 0) {
-                call.changedMany(removed);
-                call.alsoChanged(call.store(), 1, "lrem");
+            long size = list.size();
+            try {
+                list.removeEqual(request.bytes(), request.offset(3), request.length(3),
+                        count == 0 ? Long.MAX_VALUE : Math.abs(count), count < 0);
+            } catch (MemoryExhaustedException full) {
+                long removed = size - list.size();
+                if (removed > 0 && call.recording()) {
+                    call.rewrite(4).arg("LREM").arg(request, 1).arg(count < 0 ? -removed : removed).arg(request, 3);
+                }
+                reportRemoved(call, removed);
+                throw full;
+            }
+            if (reportRemoved(call, size - list.size())) {
                 ListCommands.afterRemoval(call, 1, list);
             }
         }
         call.reply().integer(call.changes());
+    }
+
+    private static boolean reportRemoved(SlotCall call, long removed) {
+        if (removed > 0) {
+            call.changedMany(removed);
+            call.alsoChanged(call.store(), 1, "lrem");
+        }
+        return removed > 0;
     }
 }

@@ -66,7 +66,6 @@ public final class ListKind implements ValueKind {
 
     @Override
     public void repeat(Effects effects, SlotStore store, long record, MemorySegment bytes, long listpack) {
-        effects.request(store.database(), 2 + (int) Listpack.count(bytes, listpack)).arg("RPUSH")
-                .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record)).elements(bytes, listpack);
+        effects.request(store, record, 2 + (int) Listpack.count(bytes, listpack), "RPUSH").elements(bytes, listpack);
     }
 }

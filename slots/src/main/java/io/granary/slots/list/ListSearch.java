@@ -31,12 +31,12 @@ final class ListSearch {
             if (i + 1 == call.argc()) {
                 throw Errors.SYNTAX;
             } else if (call.is(i, "RANK")) {
-                search.rank(call.integerArg(i + 1));
+                search.rank(Arguments.signedCount(call.request(), i + 1));
             } else if (call.is(i, "COUNT")) {
                 search.many = true;
-                search.count = orAll(notNegative(call, i + 1, "COUNT can't be negative"));
+                search.count = orAll(Arguments.atLeast(0, call.request(), i + 1, "COUNT can't be negative"));
             } else if (call.is(i, "MAXLEN")) {
-                search.lookedMax = orAll(notNegative(call, i + 1, "MAXLEN can't be negative"));
+                search.lookedMax = orAll(Arguments.atLeast(0, call.request(), i + 1, "MAXLEN can't be negative"));
             } else {
                 throw Errors.SYNTAX;
             }
@@ -45,9 +45,6 @@ final class ListSearch {
     }
 
     private void rank(long value) {
-        if (value == Long.MIN_VALUE) {
-            throw Errors.err("value is out of range, value must between " + -Long.MAX_VALUE + " and " + Long.MAX_VALUE);
-        }
         if (value == 0) {
             throw ZERO_RANK;
         }
@@ -57,14 +54,6 @@ final class ListSearch {
 
     private static long orAll(long value) {
         return value == 0 ? Long.MAX_VALUE : value;
-    }
-
-    private static long notNegative(SlotCall call, int arg, String refusal) {
-        long value = Arguments.integer(call.request(), arg, Errors.err(refusal));
-        if (value < 0) {
-            throw Errors.err(refusal);
-        }
-        return value;
     }
 
     /** Whether COUNT was given, so that the reply is an array. */

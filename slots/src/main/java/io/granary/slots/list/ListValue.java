@@ -1,13 +1,13 @@
 package io.granary.slots.list;
 
 import io.granary.slots.command.CollectionLimits;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.command.TreeGrowth;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
@@ -22,12 +22,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>OBJECT ENCODING is "listpack" up to the size limit of one node, else "quicklist". It becomes "listpack" again when the
  * list has shrunk to half of the limit and to one node. Independently of this name, a list of more than {@link
- * PackedValue#BYTES_MAX} is stored as a {@link PlaceTree}, until its encoding is "listpack" again. A list is never left empty: a command that removes the last
- * element removes the key.
+ * PackedValue#BYTES_MAX} is stored as a {@link PlaceTree}, until its encoding is "listpack" again. A list is never left empty: a
+ * command that removes the last element removes the key.
  */
 public final class ListValue {
-
-    private static final int LIST = ValueType.LIST.code;
 
     /** The maximum sizes in bytes of a node for {@code list-max-listpack-size} from -1 to -5. */
     private static final int[] NODE_BYTES = {4096, 8192, 16384, 32768, 65536};
@@ -66,22 +64,12 @@ public final class ListValue {
 
     /** The list in the record that a look-up of the key has returned, or null if the key does not exist. */
     public static @Nullable ListValue of(SlotCall call, int keyArg, long record) {
-        if (record == SlotStore.NONE) {
-            return null;
-        }
-        if (call.store().type(record) != LIST) {
-            throw Errors.WRONG_TYPE;
-        }
-        return new ListValue(call.store(), record, call.hash(keyArg), call.trees());
+        return call.isPresent(record, ValueType.LIST) ? new ListValue(call.store(), record, call.hash(keyArg), call.trees()) : null;
     }
 
     /** Creates an empty list for a key that does not exist. The caller must add an element at once. */
     static ListValue create(SlotCall call, int keyArg) {
-        MemorySegment empty = call.scratch(Listpack.EMPTY_BYTES);
-        Listpack.writeEmpty(empty, 0);
-        long record = call.put(call.store(), keyArg, SlotStore.NONE, empty, 0, Listpack.EMPTY_BYTES,
-                Encoding.LISTPACK.kind(ValueType.LIST), SlotCall.NO_EXPIRY);
-        return new ListValue(call.store(), record, call.hash(keyArg), call.trees());
+        return new ListValue(call.store(), call.putEmptyListpack(keyArg, ValueType.LIST), call.hash(keyArg), call.trees());
     }
 
     long record() {
@@ -197,6 +185,13 @@ public final class ListValue {
         }
     }
 
+    /** Makes sure that there is memory for the removal of these elements, also after others were pushed to this or another list. */
+    void prepareRemoval(long from, long count) {
+        if (isLarge()) {
+            treeToChange().prepareRemoval(from, count);
+        }
+    }
+
     void remove(long from, long count) {
         if (isLarge()) {
             treeToChange().remove(from, count);
@@ -254,7 +249,7 @@ public final class ListValue {
         elements = new PackedValue(store, record, hash);
     }
 
-    /** Packs the elements of a large list that has become small. */
+    /** Packs the elements of a large list that has become small. If memory runs out, they stay in a tree. */
     private void pack() {
         try (NativeBytes packed = new NativeBytes()) {
             ListpackBuilder builder = new ListpackBuilder(packed);
@@ -267,6 +262,8 @@ public final class ListValue {
             long record = store.overwrite(
                     record(), hash, packed.segment(), 0, packed.length(), store.kind(record()), store.expiry(record()));
             elements = new PackedValue(store, record, hash);
+        } catch (MemoryExhaustedException _) {
+            // the command has already removed the elements, and must not fail now
         }
     }
 

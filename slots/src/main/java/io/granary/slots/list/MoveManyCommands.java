@@ -8,7 +8,6 @@ import static io.granary.slots.command.KeyFlag.DELETE;
 import static io.granary.slots.command.KeyFlag.INSERT;
 import static io.granary.slots.command.KeyFlag.RW;
 
-import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Effects;
@@ -83,9 +82,8 @@ public final class MoveManyCommands {
     private static void blmovem(SlotCall call) {
         MoveManyCommands move = new MoveManyCommands(call, OPTIONS + 1);
         long timeoutMs = KeyWait.timeoutMs(call, OPTIONS);
-        if (!move.run() && !call.await(new KeyWait(SOURCE, SOURCE + 1, ValueType.LIST, timeoutMs, MoveManyCommands::blmovem,
-                ReplyWriter::nullArray))) {
-            call.reply().nullArray();
+        if (!move.run()) {
+            call.awaitOrReply(new KeyWait(SOURCE, SOURCE + 1, ValueType.LIST, timeoutMs, MoveManyCommands::blmovem));
         }
     }
 
@@ -99,6 +97,7 @@ public final class MoveManyCommands {
         boolean same = targetRecord == source.record();
         ListValue found = same ? source : ListValue.of(call, TARGET, targetRecord);
         long moved = Math.min(countMax, source.size());
+        source.prepareRemoval(from == ListEnd.LEFT ? 0 : source.size() - moved, moved);
         ListValue target = push(source, found, moved);
         reply(target, moved);
         source.remove(from == ListEnd.RIGHT ? source.size() - moved - (same && to == ListEnd.RIGHT ? moved : 0)

@@ -2,14 +2,10 @@ package io.granary.slots.members;
 
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.ExpiringValue;
-import io.granary.slots.tree.FieldEntry;
 import java.lang.foreign.MemorySegment;
 
-/** The set or sorted set of a key, as the commands of this package read and change it. */
+/** The hash, set or sorted set of a key, as the commands of this package read and change it. */
 public interface ExpiringMembers extends ExpiringValue {
-
-    /** The expiry of a member that never expires. */
-    long NO_EXPIRY = FieldEntry.NO_EXPIRY;
 
     /** The earlier one of two expiries, each of which may be missing. */
     static long earlier(long oneMs, long otherMs) {

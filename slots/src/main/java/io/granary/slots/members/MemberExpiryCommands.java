@@ -10,20 +10,19 @@ import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.resp.Request;
-import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Body;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.ElementExpiry;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.ExpiryConditions;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.List;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that set, read and remove the expiries of members. They are the same for each family. */
+/** The commands that set, read and remove the expiries of members. They do the same in each family. */
 public final class MemberExpiryCommands {
 
     private static final String COMPLEXITY = "O(N) where N is the number of specified members";
@@ -36,19 +35,12 @@ public final class MemberExpiryCommands {
     private static final int REMOVED = 2;
 
     private final MemberFamily family;
-    private final FeatureLevel level;
 
-    private MemberExpiryCommands(MemberFamily family, FeatureLevel level) {
+    public MemberExpiryCommands(MemberFamily family) {
         this.family = family;
-        this.level = level;
     }
 
-    /** @param level of the replicas that know these commands */
-    public static List<Command<SlotCall>> table(MemberFamily family, FeatureLevel level) {
-        return new MemberExpiryCommands(family, level).table();
-    }
-
-    private List<Command<SlotCall>> table() {
+    public List<Command<SlotCall>> table() {
         return Command.family(
                 family.group(),
             setting("EXPIRE", "seconds", "Sets the expiry of members in seconds.", call -> expire(call, 1000, call.nowMs())),
@@ -70,7 +62,7 @@ public final class MemberExpiryCommands {
                     .doc(family.since(), COMPLEXITY, "Removes the expiry of members.")
                     .flags(WRITE, FAST)
                     .keys(RW, UPDATE)
-                    .since(level));
+                    .since(FeatureLevel.RELEASE_3));
     }
 
     private Command<SlotCall> setting(String name, String time, String summary, Body<SlotCall> body) {
@@ -79,7 +71,7 @@ public final class MemberExpiryCommands {
                 .doc(family.since(), COMPLEXITY, summary)
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, UPDATE)
-                .since(level);
+                .since(FeatureLevel.RELEASE_3);
     }
 
     private Command<SlotCall> reading(String name, String summary, Body<SlotCall> body) {
@@ -91,10 +83,16 @@ public final class MemberExpiryCommands {
 
     // -- SEXPIRE
 
-    private void expire(SlotCall call, long unitMs, long baseMs) {
+    /**
+     * Sets expiries.
+     *
+     * @param unitMs the unit of the time in the request
+     * @param baseMs the time from which it counts
+     */
+    public void expire(SlotCall call, long unitMs, long baseMs) {
         ExpiringMembers members = family.toWrite(call, 1);
         long expiryMs = ElementExpiry.ms(call, TIME, unitMs, baseMs);
-        ExpiryConditions conditions = ExpiryConditions.of(call, "member");
+        ExpiryConditions conditions = ExpiryConditions.of(call, family.element());
         call.reply().array(conditions.count());
         if (members == null) {
             for (int i = 0; i < conditions.count(); i++) {
@@ -102,6 +100,7 @@ public final class MemberExpiryCommands {
             }
             return;
         }
+        family.prepare(members);
         int[] set = new int[conditions.count()];
         int count = 0;
         boolean removed = false;
@@ -126,10 +125,13 @@ public final class MemberExpiryCommands {
             SlotCall call, ExpiringMembers members, boolean removed, long expiryMs, ExpiryConditions conditions, int[] set, int count) {
         call.repeatNothing();
         if (removed) {
-            call.alsoChanged(call.store(), 1, family.event("rem"));
+            call.alsoChanged(call.store(), 1, family.removalEvent());
         }
         if (count > 0) {
-            call.alsoChanged(call.store(), 1, family.event("expire"));
+            // a hash has one event, which names all fields
+            if (!removed || !family.isHash()) {
+                call.alsoChanged(call.store(), 1, family.event("expire"));
+            }
             repeat(call, expiryMs, conditions.condition(), set, count);
         }
         MemberFamily.removeIfEmpty(call, 1, members);
@@ -145,13 +147,13 @@ public final class MemberExpiryCommands {
         }
         if (expiryMs > call.nowMs() || !call.mayRemoveExpired()) {
             members.expire(request.bytes(), request.offset(arg), request.length(arg), expiryMs, call.settings().limits());
-            call.changedMany(1);
+            family.changed(call, 1, arg);
             return DONE;
         }
         members.remove(request.bytes(), request.offset(arg), request.length(arg));
-        call.changedMany(1);
+        family.changed(call, 1, arg);
         if (call.recording()) {
-            call.precede(3).arg(family.command("REM")).arg(request, 1).arg(request, arg);
+            call.precede(3).arg(family.removalCommand()).arg(request, 1).arg(request, arg);
         }
         return REMOVED;
     }
@@ -167,7 +169,7 @@ public final class MemberExpiryCommands {
         if (condition != null) {
             effects.arg(condition);
         }
-        effects.arg("MEMBERS").arg(count);
+        effects.arg(family.keyword()).arg(count);
         for (int i = 0; i < count; i++) {
             effects.arg(request, set[i]);
         }
@@ -175,27 +177,10 @@ public final class MemberExpiryCommands {
 
     // -- STTL, SPERSIST
 
-    /** The number of members in a request such as {@code STTL key MEMBERS 2 a b}. */
-    private static int members(SlotCall call) {
-        if (!call.is(2, "MEMBERS")) {
-            throw Errors.err("Mandatory argument MEMBERS is missing or not at the right position");
-        }
-        long count = Arguments.atLeast(1, call.request(), 3, "Number of members must be a positive integer");
-        if (count != call.argc() - 4) {
-            throw Errors.err("The `nummembers` parameter must match the number of arguments");
-        }
-        return (int) count;
-    }
-
-    /** The format in which a command replies an expiry. */
-    @FunctionalInterface
-    private interface Form {
-        long of(long expiryMs);
-    }
-
-    private void tell(SlotCall call, Form form) {
+    /** Replies the expiries. {@code form} converts each from unix time in milliseconds to the number that the command replies. */
+    public void tell(SlotCall call, LongUnaryOperator form) {
         ExpiringMembers members = family.toRead(call, 1);
-        call.reply().array(members(call));
+        call.reply().array(family.count(call));
         Request request = call.request();
         for (int arg = 4; arg < call.argc(); arg++) {
             if (members == null || !members.find(request.bytes(), request.offset(arg), request.length(arg))
@@ -203,14 +188,14 @@ public final class MemberExpiryCommands {
                 call.reply().integer(NO_MEMBER);
             } else {
                 long expiryMs = members.expiryMs();
-                call.reply().integer(expiryMs == ExpiringMembers.NO_EXPIRY ? NO_EXPIRY : form.of(expiryMs));
+                call.reply().integer(expiryMs == ExpiringMembers.NO_EXPIRY ? NO_EXPIRY : form.applyAsLong(expiryMs));
             }
         }
     }
 
-    private void persist(SlotCall call) {
+    public void persist(SlotCall call) {
         ExpiringMembers members = family.toWrite(call, 1);
-        call.reply().array(members(call));
+        call.reply().array(family.count(call));
         int arg = 4;
         try {
             for (; arg < call.argc(); arg++) {
@@ -232,14 +217,14 @@ public final class MemberExpiryCommands {
         }
         call.alsoChanged(call.store(), 1, family.event("persist"));
         if (call.recording()) {
-            Effects effects = call.rewrite(end).arg(family.command("PERSIST")).arg(call.request(), 1).arg("MEMBERS").arg(end - 4);
+            Effects effects = call.rewrite(end).arg(family.command("PERSIST")).arg(call.request(), 1).arg(family.keyword()).arg(end - 4);
             for (int arg = 4; arg < end; arg++) {
                 effects.arg(call.request(), arg);
             }
         }
     }
 
-    private static int persist(SlotCall call, ExpiringMembers members, int arg) {
+    private int persist(SlotCall call, ExpiringMembers members, int arg) {
         Request request = call.request();
         if (!members.find(request.bytes(), request.offset(arg), request.length(arg)) || call.isPast(members.expiryMs())) {
             return NO_MEMBER;
@@ -249,7 +234,8 @@ public final class MemberExpiryCommands {
         }
         members.expire(request.bytes(), request.offset(arg), request.length(arg), ExpiringMembers.NO_EXPIRY,
                 call.settings().limits());
-        call.changedMany(1);
+        // all fields of a hash count as one change
+        family.changed(call, family.isHash() && call.changes() > 0 ? 0 : 1, arg);
         return DONE;
     }
 }

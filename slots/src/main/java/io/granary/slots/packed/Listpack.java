@@ -188,7 +188,6 @@ public final class Listpack {
         };
     }
 
-    /** The offset of the bytes of a string element. */
     public static long stringOffset(MemorySegment memory, long element) {
         int first = memory.get(BYTE, element) & 0xFF;
         if (first < 0xC0) {
@@ -197,7 +196,6 @@ public final class Listpack {
         return element + (first == STRING_32 ? 5 : 2);
     }
 
-    /** The length of a string element. */
     public static int stringLength(MemorySegment memory, long element) {
         int first = memory.get(BYTE, element) & 0xFF;
         if (first < 0xC0) {

@@ -93,7 +93,6 @@ final class PathEntry {
         return end - fieldEnd - 2;
     }
 
-    /** Whether the entry begins with a key. */
     boolean beginsWith(PathKey key) {
         return key.length() <= end - start && Layouts.equal(bytes, start, key.bytes().segment(), 0, key.length());
     }

@@ -112,8 +112,7 @@ public final class PathHashKind implements ValueKind {
 
     @Override
     public void repeat(Effects effects, SlotStore store, long record, MemorySegment bytes, long listpack) {
-        effects.request(store.database(), 2 + 5 * (int) Listpack.count(bytes, listpack)).arg("PHMSET")
-                .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record));
+        effects.request(store, record, 2 + 5 * (int) Listpack.count(bytes, listpack), "PHMSET");
         PathEntry entry = new PathEntry();
         PackedElement element = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.next(bytes, at)) {

@@ -1,6 +1,5 @@
 package io.granary.slots.pathhash;
 
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
@@ -16,8 +15,6 @@ import org.jspecify.annotations.Nullable;
  * members with the same score, which it orders by their bytes.
  */
 final class PathHashValue {
-
-    private static final int PATH_HASH = ValueType.PATH_HASH.code;
 
     private final long record;
     private final ScoreTree tree;
@@ -44,13 +41,10 @@ final class PathHashValue {
     }
 
     private static @Nullable PathHashValue of(SlotCall call, long record) {
-        if (record == SlotStore.NONE) {
+        if (!call.isPresent(record, ValueType.PATH_HASH)) {
             return null;
         }
         SlotStore store = call.store();
-        if (store.type(record) != PATH_HASH) {
-            throw Errors.WRONG_TYPE;
-        }
         ScoreTree tree = call.trees().sortedSet();
         tree.open(store, store.head(record));
         return new PathHashValue(record, tree);
@@ -170,13 +164,6 @@ final class PathHashValue {
 
     /** Reports that entries were removed. Deletes the key if there are no more. */
     void removed(SlotCall call, String event) {
-        boolean empty = isEmpty();
-        if (empty) {
-            call.store().remove(record, call.hash(1));
-        }
-        call.alsoChanged(call.store(), 1, event);
-        if (empty) {
-            call.alsoChanged(call.store(), 1, "del");
-        }
+        call.removed(record, isEmpty(), event);
     }
 }

@@ -15,6 +15,7 @@ import io.granary.slots.search.schema.Field.Flag;
 import io.granary.slots.search.schema.FieldType;
 import io.granary.slots.search.storage.Scores;
 import io.granary.slots.search.text.Highlighter;
+import io.granary.slots.search.text.Letters;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -71,7 +72,8 @@ final class FoundFields {
 
     /** Whether the name is that of the key, the score or a distance. */
     boolean isComputed(String name) {
-        return name.equals(Documents.KEY) || name.equals(Documents.SCORE) || name.equals(Fields.MATCHED_TERMS) || matches.distances().containsKey(name);
+        return name.equals(Documents.KEY) || name.equals(Documents.SCORE) || name.equals(Fields.MATCHED_TERMS)
+                || matches.distances().containsKey(name);
     }
 
     private @Nullable Value computed(int document, String name) {
@@ -142,7 +144,7 @@ final class FoundFields {
             return Double.isNaN(number) ? null : Value.of(number);
         }
         Value value = field(document, name);
-        return value == null ? null : SortableText.of(field, value);
+        return value == null ? null : sortable(field, value);
     }
 
     /** A field of the hash as it is stored; null if the document lacks it, or is no hash. */
@@ -158,5 +160,16 @@ final class FoundFields {
     /** All fields of the hash, or the document as {@code $} if it is JSON. */
     Map<String, Value> all(int document) {
         return exists(document) ? reader.all() : Map.of();
+    }
+
+    /** The form of a SORTABLE field by which documents are sorted and grouped. */
+    private static Value sortable(Field field, Value value) {
+        if (field.type() == FieldType.NUMERIC) {
+            double number = value.number();
+            return Double.isNaN(number) ? value : Value.of(number);
+        }
+        // in lower case, and with two letters for the German one (in UTF-8)
+        return field.is(Flag.SORTABLE) && !field.is(Flag.UNF) && value instanceof Value.Text(String text)
+                ? Value.of(Letters.lower(text).replace("\u00C3\u009F", "ss")) : value;
     }
 }

@@ -65,7 +65,7 @@ public final class IndexCommands {
                 .doc("1.0.0", "O(1)", "Deletes an alias of an index.")
                 .flags(WRITE)
                 .keySpec(NAME),
-        Command.of("FT._LIST", "", SearchAccess.anywhere((SlotCall call) -> list(call)))
+        Command.of("FT._LIST", "", SearchAccess.anywhere((SlotCall call) -> replySet(call.reply(), names(call))))
                 .doc("2.0.0", "O(N) where N is the number of indexes.", "Returns the names of all indexes.")
                 .flags(READONLY, WHOLE_KEYSPACE),
         Command.of("FT.TAGVALS", "index:string field:string", SearchAccess.anywhere(IndexCommands::tagValues))
@@ -173,10 +173,6 @@ public final class IndexCommands {
         }
         new CatalogWriter(call).remove(Catalog.ALIAS + alias);
         call.reply().ok();
-    }
-
-    private static void list(SlotCall call) {
-        replySet(call.reply(), names(call));
     }
 
     /** Writes a set of texts. */

@@ -46,7 +46,8 @@ public final class MergedHybrid {
      * @param text its order in the search for words; null if this has not found it
      * @param vector its distance; null if the search for vectors has not found it
      */
-    private record Found(String key, long number, @Nullable Value text, @Nullable Value vector, List<@Nullable Value> values, Map<String, Value> all) {
+    private record Found(
+            String key, long number, @Nullable Value text, @Nullable Value vector, List<@Nullable Value> values, Map<String, Value> all) {
 
         static Found of(Frame frame, NeededFields needed) {
             int end = PARTS + needed.sortKeys().size() + needed.fields().size();
@@ -61,7 +62,6 @@ public final class MergedHybrid {
         }
     }
 
-    /** Writes the reply to the client. */
     public void write(ReplyWriter reply, List<Frame> parts, HeapShare share, RandomGenerator random, long begunMs, long nowMs) {
         List<Frame> first = parts.getFirst().items();
         NeededFields needed = MergedAggregations.needed(first);

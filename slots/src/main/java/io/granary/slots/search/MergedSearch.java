@@ -44,7 +44,6 @@ public final class MergedSearch {
         return ScoredQuery.of(request).isNeeded();
     }
 
-    /** Writes the reply to the client. */
     public void write(ReplyWriter reply, List<Frame> parts) {
         long total = 0;
         long nearest = PartialSearch.NO_NEAREST;

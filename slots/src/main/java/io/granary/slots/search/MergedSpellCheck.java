@@ -24,7 +24,6 @@ public final class MergedSpellCheck {
         options = SpellCheckOptions.parse(request, dictionaries);
     }
 
-    /** Writes the reply to the client. */
     public void write(ReplyWriter reply, List<Frame> parts) {
         long documents = 0;
         Map<String, @Nullable Map<String, Integer>> found = new LinkedHashMap<>();

@@ -29,21 +29,9 @@ record ProfilePart(String type, long documents, List<ProfilePart> parts) {
     /** @param left how many parts the reply may still name */
     private static ProfilePart of(Query query, Index index, DocumentSet within, int[] left) {
         left[0]--;
-        List<Query> children = left[0] > 0 ? children(query) : List.of();
+        List<? extends Query> children = left[0] > 0 ? query.parts() : List.of();
         long documents = index.find(new ParsedQuery(query, null), within, null).documents().count();
         return new ProfilePart(type(query), documents, children.stream().map(part -> of(part, index, within, left)).toList());
-    }
-
-    private static List<Query> children(Query query) {
-        return switch (query) {
-            case Query.And(List<Query> parts) -> parts;
-            case Query.Or(List<Query> parts) -> parts;
-            case Query.Not(Query part) -> List.of(part);
-            case Query.Optional(Query part) -> List.of(part);
-            case Query.Weighted(Query part, double _) -> List.of(part);
-            case Query.Phrase phrase -> List.copyOf(phrase.words());
-            default -> List.of();
-        };
     }
 
     private static String type(Query query) {
@@ -65,7 +53,6 @@ record ProfilePart(String type, long documents, List<ProfilePart> parts) {
         };
     }
 
-    /** Writes the part for the client. */
     void write(ReplyWriter reply) {
         reply.map(parts.isEmpty() ? 2 : 3);
         reply.status("Type");

@@ -164,7 +164,6 @@ public final class SearchCommand {
         }
     }
 
-    /** Parses the query of the request. */
     ParsedQuery parse() {
         return parse(SearchText.of(call.request(), text));
     }

@@ -70,15 +70,7 @@ record SpellCheckOptions(SearchOptions query, int changes, List<String> included
     private static void addWords(Query query, Set<String> words) {
         switch (query) {
             case Query.Word word when word.term() instanceof Term.Exact(String text) -> words.add(Letters.lower(text));
-            case Query.Phrase phrase -> phrase.words().forEach(word -> addWords(word, words));
-            case Query.And(List<Query> parts) -> parts.forEach(part -> addWords(part, words));
-            case Query.Or(List<Query> parts) -> parts.forEach(part -> addWords(part, words));
-            case Query.Not(Query part) -> addWords(part, words);
-            case Query.Optional(Query part) -> addWords(part, words);
-            case Query.Weighted(Query part, double _) -> addWords(part, words);
-            default -> {
-                // has no words
-            }
+            default -> query.parts().forEach(part -> addWords(part, words));
         }
     }
 }

@@ -18,6 +18,7 @@ import io.granary.slots.packed.PackedElement;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 
 /** The commands that intersect, unite and subtract sets. A result is built outside of the keyspace, and stored when it is complete. */
 public final class SetAlgebraCommands {
@@ -114,7 +115,7 @@ public final class SetAlgebraCommands {
             if (!call.is(i, "LIMIT") || i + 1 == call.argc()) {
                 throw Errors.SYNTAX;
             }
-            limit = notNegative(call, i + 1, "LIMIT can't be negative");
+            limit = Arguments.atLeast(0, call.request(), i + 1, "LIMIT can't be negative");
         }
         SetValue[] sets = sets(call, 2, behindKeys);
         call.reply().integer(intersect(sets, limit == 0 ? Long.MAX_VALUE : limit, (_, _) -> { }));
@@ -122,27 +123,11 @@ public final class SetAlgebraCommands {
 
     /** The argument behind the keys. The first argument is their number. */
     private static int behindKeys(SlotCall call) {
-        long keys = positive(call, 1, "numkeys should be greater than 0");
+        long keys = Arguments.atLeast(1, call.request(), 1, "numkeys should be greater than 0");
         if (keys > call.argc() - 2) {
             throw Errors.err("Number of keys can't be greater than number of args");
         }
         return 2 + (int) keys;
-    }
-
-    private static long positive(SlotCall call, int arg, String refusal) {
-        long value = notNegative(call, arg, refusal);
-        if (value == 0) {
-            throw Errors.err(refusal);
-        }
-        return value;
-    }
-
-    private static long notNegative(SlotCall call, int arg, String refusal) {
-        long value = Arguments.integer(call.request(), arg, Errors.err(refusal));
-        if (value < 0) {
-            throw Errors.err(refusal);
-        }
-        return value;
     }
 
     private static void sinterstore(SlotCall call) {
@@ -154,14 +139,8 @@ public final class SetAlgebraCommands {
         }
     }
 
-    /** Receives each member of a result, with its earliest expiry in any of the sets. */
-    @FunctionalInterface
-    private interface MemberVisitor {
-        void visit(PackedElement member, long expiryMs);
-    }
-
-    /** Visits the members that all sets contain, at most {@code limit}. Returns their number. */
-    private static long intersect(SetValue[] sets, long limit, MemberVisitor visitor) {
+    /** Visits the members that all sets contain, each with its earliest expiry in any set, at most {@code limit}. Returns their number. */
+    private static long intersect(SetValue[] sets, long limit, ObjLongConsumer<PackedElement> visitor) {
         if (Arrays.asList(sets).contains(null)) {
             return 0;
         }
@@ -170,7 +149,7 @@ public final class SetAlgebraCommands {
         long count = 0;
         while (count < limit && cursor.next()) {
             if (inAll(sets, cursor.member())) {
-                visitor.visit(cursor.member(), earliest(sets, cursor.expiryMs()));
+                visitor.accept(cursor.member(), earliest(sets, cursor.expiryMs()));
                 count++;
             }
         }
@@ -231,7 +210,7 @@ public final class SetAlgebraCommands {
         long limit = 0;
         for (int i = behindKeys; i < call.argc(); i++) {
             if (call.is(i, "LIMIT") && i + 1 < call.argc()) {
-                limit = notNegative(call, ++i, "LIMIT can't be negative");
+                limit = Arguments.atLeast(0, call.request(), ++i, "LIMIT can't be negative");
             } else if (!ofUnion || !call.is(i, "APPROX")) {
                 throw Errors.SYNTAX;
             }

@@ -89,28 +89,7 @@ public final class SetCommands {
     }
 
     private static void srem(SlotCall call) {
-        Request request = call.request();
-        SetValue set = SetValue.toWrite(call, 1);
-        if (set != null) {
-            for (int i = 2; i < call.argc() && set.size() > 0; i++) {
-                SetMembers.FAMILY.removeIfExpired(call, 1, set, i);
-                if (set.remove(request.bytes(), request.offset(i), request.length(i))) {
-                    call.changedMany(1);
-                }
-            }
-            if (call.changes() > 0) {
-                call.alsoChanged(call.store(), 1, "srem");
-            }
-            if (set.size() == 0) {
-                removeEmpty(call, 1, set);
-            }
-        }
-        call.reply().integer(call.changes());
-    }
-
-    static void removeEmpty(SlotCall call, int keyArg, SetValue set) {
-        call.store().remove(set.record(), call.hash(keyArg));
-        call.alsoChanged(call.store(), keyArg, "del");
+        SetMembers.FAMILY.remove(call);
     }
 
     private static void smove(SlotCall call) {
@@ -129,6 +108,7 @@ public final class SetCommands {
             call.reply().integer(present ? 1 : 0);
             return;
         }
+        source.prepareRemoval(request.bytes(), request.offset(3), request.length(3));
         // the member is added to the target first, because memory may run out; but the event for a new target must follow that
         // for the removal
         SetValue grown = target != null ? target : createUnannounced(call);
@@ -136,7 +116,7 @@ public final class SetCommands {
         source.remove(request.bytes(), request.offset(3), request.length(3));
         call.changed(1, "srem");
         if (source.size() == 0) {
-            removeEmpty(call, 1, source);
+            call.removeEmpty(1, source.record());
         }
         if (target == null) {
             call.store().announce(grown.record());

@@ -78,7 +78,7 @@ public final class SetCursor {
         }
         member.read(memory, element);
         if (step > 1) {
-            expiryMs = ExpiringListpack.expiryMs(memory, element);
+            expiryMs = SetValue.expiry(memory, Listpack.next(memory, element));
         }
         element = Listpack.skip(memory, element, step);
         return true;

@@ -19,9 +19,12 @@ import java.lang.foreign.MemorySegment;
 
 /**
  * The set type, as the rest of the server uses it. The parts of a large set are listpacks of members. If one of its members expires,
- * the expiry of each member follows it, as in an {@link ExpiringListpack}.
+ * the expiry of each member follows it.
  */
 public final class SetKind implements ValueKind {
+
+    /** A member and its expiry. */
+    private static final int STEP = 2;
 
     @Override
     public ValueType type() {
@@ -44,11 +47,13 @@ public final class SetKind implements ValueKind {
             return Encoding.INTSET;
         }
         boolean expiring = form.hasExpiries();
-        boolean small = Listpack.count(bytes, offset) / (expiring ? ExpiringListpack.STEP : 1) <= limits.setEntries()
+        boolean small = Listpack.count(bytes, offset) / (expiring ? STEP : 1) <= limits.setEntries()
                 && Listpack.longest(bytes, offset) <= limits.setValueBytes();
         Encoding encoding = small ? Encoding.LISTPACK : Encoding.HASHTABLE;
+        // the first member has the earliest expiry
+        long first = Listpack.first(offset);
         return expiring
-                ? encoding.expiring(ExpiringListpack.earliestMs(bytes, offset) != ExpiringMembers.NO_EXPIRY) : encoding;
+                ? encoding.expiring(!Listpack.isEnd(bytes, first) && Listpack.integer(bytes, Listpack.next(bytes, first)) != 0) : encoding;
     }
 
     @Override
@@ -88,7 +93,7 @@ public final class SetKind implements ValueKind {
         int step = set.step();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, step)) {
             set.add(member.read(bytes, at), limits);
-            long expiryMs = step == 1 ? ExpiringMembers.NO_EXPIRY : ExpiringListpack.expiryMs(bytes, at);
+            long expiryMs = step == 1 ? ExpiringMembers.NO_EXPIRY : SetValue.expiry(bytes, Listpack.next(bytes, at));
             if (expiryMs != ExpiringMembers.NO_EXPIRY) {
                 set.expire(member.bytes(), member.offset(), member.length(), expiryMs, limits);
             }
@@ -98,20 +103,18 @@ public final class SetKind implements ValueKind {
 
     @Override
     public void repeat(Effects effects, SlotStore store, long record, MemorySegment bytes, long listpack) {
-        int step = Encoding.of(store.encoding(record)).hasExpiries() ? ExpiringListpack.STEP : 1;
-        effects.request(store.database(), 2 + (int) Listpack.count(bytes, listpack) / step).arg("SADD")
-                .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record));
+        int step = Encoding.of(store.encoding(record)).hasExpiries() ? STEP : 1;
+        effects.request(store, record, 2 + (int) Listpack.count(bytes, listpack) / step, "SADD");
         PackedElement member = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, step)) {
             member.read(bytes, at);
             effects.argCopy(member.bytes(), member.offset(), member.length());
         }
         for (long at = Listpack.first(listpack); step > 1 && !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, step)) {
-            long expiryMs = ExpiringListpack.expiryMs(bytes, at);
+            long expiryMs = SetValue.expiry(bytes, Listpack.next(bytes, at));
             if (expiryMs != ExpiringMembers.NO_EXPIRY) {
                 member.read(bytes, at);
-                effects.request(store.database(), 6).arg("SPEXPIREAT")
-                        .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record)).arg(expiryMs)
+                effects.request(store, record, 6, "SPEXPIREAT").arg(expiryMs)
                         .arg("MEMBERS").arg(1).argCopy(member.bytes(), member.offset(), member.length());
             }
         }

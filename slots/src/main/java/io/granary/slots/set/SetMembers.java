@@ -12,7 +12,7 @@ final class SetMembers extends MemberFamily {
     static final SetMembers FAMILY = new SetMembers();
 
     private SetMembers() {
-        super("S", Group.SET, "8.12.0");
+        super("S", "REM", "member", Group.SET, "8.12.0");
     }
 
     @Override

@@ -10,13 +10,15 @@ import static io.granary.slots.command.KeyFlag.RW;
 
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
-import io.granary.slots.command.Effects;
 import io.granary.slots.command.ElementScan;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.RandomRanks;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.ListpackBuilder;
+import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import java.util.Arrays;
 import java.util.List;
@@ -78,13 +80,15 @@ public final class SetRandomCommands {
         PackedElement member = new PackedElement();
         long index = any(call, set, member);
         SetCommands.reply(call, member);
-        if (call.recording()) {
-            call.rewrite(3).arg("SREM").arg(call.request(), 1).argCopy(member.bytes(), member.offset(), member.length());
-        }
+        NativeBytes removed = call.buffer(0);
+        removed.append(member.bytes(), member.offset(), member.length());
         set.removeAt(index);
+        if (call.recording()) {
+            call.rewrite(3).arg("SREM").arg(call.request(), 1).argCopy(removed.segment(), 0, removed.length());
+        }
         call.changed(1, "spop");
         if (set.size() == 0) {
-            SetCommands.removeEmpty(call, 1, set);
+            call.removeEmpty(1, set.record());
         }
     }
 
@@ -97,23 +101,28 @@ public final class SetRandomCommands {
         }
         long size = set.visibleSize();
         call.reply().set(Math.min(count, size));
-        call.changedMany(Math.min(count, size));
         if (count >= size) {
             SetCommands.replyMembers(call, set);
+            call.changedMany(size);
             call.alsoChanged(call.store(), 1, "spop");
-            SetCommands.removeEmpty(call, 1, set);
+            call.removeEmpty(1, set.record());
             if (call.recording()) {
                 call.rewriteAsDeletion(call.settings().lazyServerDelete());
             }
             return;
         }
-        for (long left = count; left > 0; ) {
-            left -= popSome(call, set, (int) Math.min(left, REPLICATED_MEMBERS_MAX));
+        try {
+            for (long left = count; left > 0; ) {
+                left -= popSome(call, set, (int) Math.min(left, REPLICATED_MEMBERS_MAX));
+            }
+        } finally {
+            if (call.changes() > 0) {
+                call.alsoChanged(call.store(), 1, "spop");
+            }
         }
-        call.alsoChanged(call.store(), 1, "spop");
     }
 
-    /** Removes and replies members, at most {@code most}. Returns their number. */
+    /** Removes and replies members, at most {@code most}. Returns their number. If memory runs out, replicates those that are removed. */
     private static int popSome(SlotCall call, SetValue set, int most) {
         PackedElement member = new PackedElement();
         long[] ranks = RandomRanks.distinct(call.random(), set.size(), most);
@@ -127,14 +136,24 @@ public final class SetRandomCommands {
         if (count == 0) {
             return 0;
         }
-        Effects effects = call.recording() ? call.rewrite(2 + count).arg("SREM").arg(call.request(), 1) : null;
-        for (int i = count - 1; i >= 0; i--) {
-            set.at(ranks[i], member);
-            SetCommands.reply(call, member);
-            if (effects != null) {
-                effects.argCopy(member.bytes(), member.offset(), member.length());
+        NativeBytes removed = call.buffer(0);
+        ListpackBuilder members = new ListpackBuilder(removed);
+        long end = removed.length();
+        int left = count;
+        try {
+            for (; left > 0; left--) {
+                set.at(ranks[left - 1], member);
+                SetCommands.reply(call, member);
+                members.add(member.bytes(), member.offset(), member.length());
+                set.removeAt(ranks[left - 1]);
+                end = removed.length();
             }
-            set.removeAt(ranks[i]);
+        } finally {
+            call.changedMany(count - left);
+            if (call.recording() && left < count) {
+                Listpack.writeEnd(removed.resize(end + 1), end);
+                call.rewrite(2 + count - left).arg("SREM").arg(call.request(), 1).elements(removed.segment(), 0);
+            }
         }
         return count;
     }
@@ -144,10 +163,7 @@ public final class SetRandomCommands {
             throw Errors.SYNTAX;
         }
         boolean many = call.argc() == 3;
-        long count = many ? call.integerArg(2) : 1;
-        if (count == Long.MIN_VALUE) {
-            throw Errors.err("value is out of range, value must between " + -Long.MAX_VALUE + " and " + Long.MAX_VALUE);
-        }
+        long count = many ? Arguments.signedCount(call.request(), 2) : 1;
         SetValue set = withoutExpired(call, SetValue.toRead(call, 1));
         if (!many) {
             if (set == null) {

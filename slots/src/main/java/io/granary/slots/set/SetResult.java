@@ -69,17 +69,7 @@ final class SetResult implements AutoCloseable {
 
     /** Stores the set in the first key, and replaces any old value. If the set is empty, removes the key. Replies the size. */
     void store(String event) {
-        SlotStore keys = call.store();
-        long previous = call.lookupWrite(1);
-        long size = set.size();
-        if (size > 0) {
-            call.move(workbench, set.record(), keys, 1, SlotCall.NO_EXPIRY);
-            call.changed(1, event);
-        } else if (previous != SlotStore.NONE) {
-            keys.remove(previous, call.hash(1));
-            call.changed(1, "del");
-        }
-        call.reply().integer(size);
+        call.storeResult(1, call.lookupWrite(1), set.record(), set.size(), event);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.granary.slots.set;
 
 import io.granary.slots.command.CollectionLimits;
-import io.granary.slots.command.Errors;
+import io.granary.slots.command.FieldCollection;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.command.TreeGrowth;
 import io.granary.slots.keyspace.Encoding;
@@ -16,35 +16,21 @@ import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.FieldEntry;
 import io.granary.slots.tree.FieldTree;
 import io.granary.slots.tree.Trees;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The set in a record, as a command reads and changes it. A set of few integers is an intset, and any other small set is a
- * listpack. As soon as a member has an expiry, a small set is an {@link ExpiringListpack}. The encoding changes at the limits of
- * Redis: see t_set.c. Independently of the name of the encoding, a set of more
- * than {@link PackedValue#BYTES_MAX} is a {@link FieldTree}. The caller holds the slot's lock.
+ * listpack. The encoding changes at the limits of Redis: see t_set.c. Independently of the name of the encoding, a set of more than {@link
+ * PackedValue#BYTES_MAX} is a {@link FieldTree}. The caller holds the slot's lock.
  *
  * <p>A set is never left empty: a command that removes the last member removes the key.
  */
-public final class SetValue implements ExpiringMembers {
-
-    private static final int SET = ValueType.SET.code;
-
-    private final SlotStore store;
-    private final MemorySegment memory;
-    private final long hash;
-    private final Trees trees;
+public final class SetValue extends FieldCollection implements ExpiringMembers {
 
     /** Members that expire before this time are invisible to the client; 0 if it sees all of them. */
     private final long visibleFromMs;
-
-    private long record;
-
-    /** The element of the member that {@link #find} has found last in a listpack. */
-    private long found;
 
     private long expiryMs = NO_EXPIRY;
 
@@ -54,12 +40,8 @@ public final class SetValue implements ExpiringMembers {
     }
 
     SetValue(SlotStore store, long record, long hash, Trees trees, long visibleFromMs) {
+        super(store, record, hash, trees, 1);
         this.visibleFromMs = visibleFromMs;
-        this.store = store;
-        this.memory = store.memory();
-        this.record = record;
-        this.hash = hash;
-        this.trees = trees;
     }
 
     /** The set of a key for a command that only reads it, or null if the key does not exist. */
@@ -74,13 +56,8 @@ public final class SetValue implements ExpiringMembers {
 
     /** The set in the record that a look-up of the key has returned, or null if the key does not exist. */
     public static @Nullable SetValue of(SlotCall call, int keyArg, long record) {
-        if (record == SlotStore.NONE) {
-            return null;
-        }
-        if (call.store().type(record) != SET) {
-            throw Errors.WRONG_TYPE;
-        }
-        return new SetValue(call.store(), record, call.hash(keyArg), call.trees(), call.visibleFromMs());
+        return call.isPresent(record, ValueType.SET)
+                ? new SetValue(call.store(), record, call.hash(keyArg), call.trees(), call.visibleFromMs()) : null;
     }
 
     /**
@@ -108,20 +85,6 @@ public final class SetValue implements ExpiringMembers {
         return Listpack.EMPTY_BYTES;
     }
 
-    @Override
-    public long record() {
-        return record;
-    }
-
-    @Override
-    public long hash() {
-        return hash;
-    }
-
-    Encoding encoding() {
-        return Encoding.of(store.encoding(record));
-    }
-
     boolean isCalledHashtable() {
         return encoding() == encoding().hashtable();
     }
@@ -135,19 +98,9 @@ public final class SetValue implements ExpiringMembers {
         return hasIntegersOnly() && !isLarge();
     }
 
-    boolean isLarge() {
-        return store.isLarge(record);
-    }
-
-    /** The tree with the members of this large set. The same tree shows other sets later. */
-    private FieldTree members() {
-        return open(trees.set());
-    }
-
-    /** Makes a tree show this large set. */
-    FieldTree open(FieldTree tree) {
-        tree.open(store, store.head(record));
-        return tree;
+    @Override
+    protected FieldTree treeOfType() {
+        return trees.set();
     }
 
     /** A separate tree for members of large sets. Use it for an iteration during which this set is also accessed. */
@@ -155,34 +108,14 @@ public final class SetValue implements ExpiringMembers {
         return store.newTrees().set();
     }
 
-    private FieldTree membersToChange() {
-        store.keep(record);
-        return members();
-    }
-
     MemorySegment memory() {
         return memory;
-    }
-
-    /** The start of the packed members. It is valid until the next change. */
-    long start() {
-        return store.valueOffset(record);
-    }
-
-    /** Whether members have room for an expiry. */
-    boolean hasExpiries() {
-        return encoding().hasExpiries();
-    }
-
-    /** The number of listpack elements for each member. */
-    int step() {
-        return hasExpiries() ? ExpiringListpack.STEP : 1;
     }
 
     @Override
     public long size() {
         if (isLarge()) {
-            return members().size();
+            return tree().size();
         }
         return hasIntegersOnly() ? IntegerSet.count(memory, start()) : Listpack.count(memory, start()) / step();
     }
@@ -213,7 +146,7 @@ public final class SetValue implements ExpiringMembers {
     public boolean find(MemorySegment bytes, long offset, int length) {
         expiryMs = NO_EXPIRY;
         if (isLarge()) {
-            FieldTree members = members();
+            FieldTree members = tree();
             boolean present = members.find(bytes, offset, length);
             expiryMs = present ? members.entry().expiryMs() : NO_EXPIRY;
             return present;
@@ -223,9 +156,7 @@ public final class SetValue implements ExpiringMembers {
                     && IntegerSet.find(memory, start(), IntegerText.parse(bytes, offset, length)) >= 0;
         }
         found = Listpack.find(memory, Listpack.first(start()), step(), bytes, offset, length);
-        if (found >= 0 && hasExpiries()) {
-            expiryMs = ExpiringListpack.expiryMs(memory, found);
-        }
+        expiryMs = found >= 0 ? expiryOf(found) : NO_EXPIRY;
         return found >= 0;
     }
 
@@ -242,7 +173,7 @@ public final class SetValue implements ExpiringMembers {
     PackedElement at(long index, PackedElement into) {
         expiryMs = NO_EXPIRY;
         if (isLarge()) {
-            FieldTree members = members();
+            FieldTree members = tree();
             members.at(index);
             expiryMs = members.entry().expiryMs();
             return read(members.entry(), into);
@@ -251,16 +182,14 @@ public final class SetValue implements ExpiringMembers {
             return into.read(IntegerSet.get(memory, start(), (int) index));
         }
         long element = Listpack.skip(memory, Listpack.first(start()), (int) index * step());
-        if (hasExpiries()) {
-            expiryMs = ExpiringListpack.expiryMs(memory, element);
-        }
+        expiryMs = expiryOf(element);
         return into.read(memory, element);
     }
 
     /** Visits members of a large set from a cursor on, at least {@code count} of them. Returns the next cursor, or 0 at the end. */
     long scan(long cursor, long count, Consumer<PackedElement> visitor) {
         PackedElement member = new PackedElement();
-        return members().scan(cursor, count, entry -> {
+        return tree().scan(cursor, count, entry -> {
             if (isVisible(entry.expiryMs())) {
                 visitor.accept(read(entry, member));
             }
@@ -292,7 +221,7 @@ public final class SetValue implements ExpiringMembers {
 
     /** Adds a member to a large set, and updates the name of the encoding as Redis does. */
     private boolean addToTree(MemorySegment bytes, long offset, int length, CollectionLimits limits) {
-        FieldTree members = membersToChange();
+        FieldTree members = treeToChange();
         if (!members.add(bytes, offset, length)) {
             return false;
         }
@@ -342,7 +271,7 @@ public final class SetValue implements ExpiringMembers {
             members.encoding(encoding().hashtable());
         }
         if (hasExpiries()) {
-            ExpiringListpack.add(members, bytes, offset, length, NO_EXPIRY);
+            members.insert(members.endPlace(), bytes, offset, length, 0);
         } else {
             members.insert(members.endPlace(), bytes, offset, length);
         }
@@ -373,7 +302,7 @@ public final class SetValue implements ExpiringMembers {
     @Override
     public boolean remove(MemorySegment bytes, long offset, int length) {
         if (isLarge()) {
-            boolean removed = membersToChange().remove(bytes, offset, length);
+            boolean removed = treeToChange().remove(bytes, offset, length);
             noteExpiries();
             return removed;
         }
@@ -392,10 +321,19 @@ public final class SetValue implements ExpiringMembers {
         return present;
     }
 
+    /** Makes sure that there is memory for the removal of a member, which must exist. */
+    void prepareRemoval(MemorySegment bytes, long offset, int length) {
+        if (isLarge()) {
+            FieldTree members = treeToChange();
+            members.find(bytes, offset, length);
+            members.prepareRemoval();
+        }
+    }
+
     /** Removes the member at an index, see {@link #at}. */
     void removeAt(long index) {
         if (isLarge()) {
-            FieldTree members = membersToChange();
+            FieldTree members = treeToChange();
             members.at(index);
             members.remove();
             noteExpiries();
@@ -409,13 +347,7 @@ public final class SetValue implements ExpiringMembers {
     }
 
     private void removeElement(long element) {
-        PackedValue members = new PackedValue(store, record, hash);
-        if (hasExpiries()) {
-            ExpiringListpack.remove(members, element);
-        } else {
-            members.remove(element - start(), Listpack.next(memory, element) - start(), 1);
-        }
-        record = members.record();
+        removePacked(element);
         noteExpiries();
     }
 
@@ -423,90 +355,26 @@ public final class SetValue implements ExpiringMembers {
 
     @Override
     public void expire(MemorySegment bytes, long offset, int length, long newExpiryMs, CollectionLimits limits) {
-        addExpiries(limits);
-        if (isLarge()) {
-            FieldTree members = membersToChange();
-            members.find(bytes, offset, length);
-            members.setExpiry(newExpiryMs);
-        } else {
-            find(bytes, offset, length);
-            PackedValue members = new PackedValue(store, record, hash);
-            ExpiringListpack.expire(members, found, bytes, offset, length, newExpiryMs);
-            record = members.record();
-            growIfTooLarge();
-        }
-        noteExpiries();
-    }
-
-    /** Gives each member room for an expiry. */
-    private void addExpiries(CollectionLimits limits) {
-        if (hasExpiries()) {
-            return;
-        }
         if (hasIntegersOnly()) {
             boolean small = size() <= limits.setEntries() && limits.setValueBytes() >= IntegerText.BYTES_MAX;
             packAs(small ? Encoding.LISTPACK : Encoding.HASHTABLE);
         }
-        Encoding encoding = encoding().expiring(false);
+        addExpiries();
         if (isLarge()) {
-            store.encoding(record, encoding.code);
-            return;
-        }
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment packed = arena.allocate(ExpiringListpack.bytesMax(store.valueLength(record), size()));
-            long bytes = ExpiringListpack.write(memory, start(), packed);
-            record = store.overwrite(record, hash, packed, 0, bytes, encoding.kind(ValueType.SET), store.expiry(record));
-        }
-    }
-
-    /** After a change, updates the encoding, which shows whether any member expires, and tells the store when the next one does. */
-    void noteExpiries() {
-        Encoding encoding = encoding();
-        if (encoding.hasExpiries()) {
-            Encoding now = encoding.expiring(noteDeadline());
-            if (now != encoding) {
-                store.encoding(record, now.code);
-            }
-        }
-    }
-
-    @Override
-    public boolean noteDeadline() {
-        long deadlineMs = isLarge() ? members().deadlineMs() : ExpiringListpack.earliestMs(memory, start());
-        if (deadlineMs == NO_EXPIRY) {
-            return false;
-        }
-        store.fieldDeadlines().note(hash, deadlineMs);
-        return true;
-    }
-
-    @Override
-    public boolean mayHaveExpired(long nowMs) {
-        if (!encoding().expires()) {
-            return false;
-        }
-        long earliestMs = isLarge() ? members().head().earliestExpiryMs() : ExpiringListpack.earliestMs(memory, start());
-        return earliestMs != NO_EXPIRY && earliestMs < nowMs;
-    }
-
-    @Override
-    public int expire(long nowMs, int max, Consumer<PackedElement> visitor) {
-        if (!mayHaveExpired(nowMs)) {
-            return 0;
-        }
-        int removed = 0;
-        PackedElement member = new PackedElement();
-        if (isLarge()) {
-            removed = membersToChange().expire(nowMs, max, entry -> visitor.accept(read(entry, member)));
-            noteExpiries();
+            FieldTree members = treeToChange();
+            members.find(bytes, offset, length);
+            members.setExpiry(newExpiryMs);
         } else {
-            for (; removed < max && mayHaveExpired(nowMs); removed++) {
-                long first = Listpack.first(start());
-                visitor.accept(member.read(memory, first));
-                removeElement(first);
-            }
+            find(bytes, offset, length);
+            long old = found - start();
+            long place = placeFor(newExpiryMs);
+            PackedValue members = new PackedValue(store, record, hash);
+            long end = members.insert(place, bytes, offset, length, Math.max(0, newExpiryMs));
+            record = members.record();
+            removeFormer(old, place, end);
+            growIfTooLarge();
         }
-        return removed;
+        noteExpiries();
     }
 
     // -- encoding

@@ -7,7 +7,6 @@ import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.DELETE;
 import static io.granary.slots.command.KeyFlag.RW;
 
-import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Body;
 import io.granary.slots.command.Command;
@@ -73,21 +72,15 @@ public final class BlockingSortedSetCommands {
                 return;
             }
         }
-        await(call, 1, timeoutArg, timeoutMs, again);
-    }
-
-    /** Makes the client wait. If it may not wait, as in a transaction, replies at once that there is no member. */
-    private static void await(SlotCall call, int firstKey, int behindKeys, long timeoutMs, Body<SlotCall> again) {
-        if (!call.await(new KeyWait(firstKey, behindKeys, ValueType.SORTED_SET, timeoutMs, again, ReplyWriter::nullArray))) {
-            call.reply().nullArray();
-        }
+        call.awaitOrReply(new KeyWait(1, timeoutArg, ValueType.SORTED_SET, timeoutMs, again));
     }
 
     private static void bzmpop(SlotCall call) {
         MultiPop<ScoreEnd> pop = MultiPop.of(call, 2, ScoreEnd::of);
         long timeoutMs = KeyWait.timeoutMs(call, 1);
         if (!SortedSetPopCommands.popFirst(call, pop)) {
-            await(call, pop.firstKey(), pop.behindKeys(), timeoutMs, BlockingSortedSetCommands::bzmpop);
+            call.awaitOrReply(
+                    new KeyWait(pop.firstKey(), pop.behindKeys(), ValueType.SORTED_SET, timeoutMs, BlockingSortedSetCommands::bzmpop));
         }
     }
 }

@@ -17,7 +17,7 @@ final class MemberRemoval {
         if (count == set.size()) {
             call.changedMany(count);
             call.alsoChanged(call.store(), keyArg, event);
-            removeKey(call, keyArg, set);
+            call.removeEmpty(keyArg, set.record());
             return;
         }
         long before = set.size();
@@ -42,15 +42,9 @@ final class MemberRemoval {
         }
     }
 
-    /** Removes the key if the set is empty. */
     static void removeIfEmpty(SlotCall call, int keyArg, SortedSetValue set) {
         if (set.size() == 0) {
-            removeKey(call, keyArg, set);
+            call.removeEmpty(keyArg, set.record());
         }
-    }
-
-    private static void removeKey(SlotCall call, int keyArg, SortedSetValue set) {
-        call.store().remove(set.record(), call.hash(keyArg));
-        call.alsoChanged(call.store(), keyArg, "del");
     }
 }

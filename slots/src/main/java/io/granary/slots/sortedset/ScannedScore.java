@@ -1,8 +1,7 @@
 package io.granary.slots.sortedset;
 
+import io.granary.slots.packed.DecimalText;
 import java.math.BigDecimal;
-import java.math.MathContext;
-import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 
 /** The text of a score in a reply of ZSCAN, if the sorted set is a skiplist: the format {@code %.17g} of C. */
@@ -24,13 +23,6 @@ final class ScannedScore {
         if (score == Math.rint(score) && Math.abs(score) < LARGE) {
             return score == 0 && 1 / score < 0 ? "-0" : Long.toString((long) score);
         }
-        BigDecimal rounded = new BigDecimal(score).round(new MathContext(DIGITS, RoundingMode.HALF_EVEN)).stripTrailingZeros();
-        int exponent = rounded.precision() - rounded.scale() - 1;
-        if (exponent >= -4 && exponent < DIGITS) {
-            return rounded.toPlainString();
-        }
-        String digits = rounded.unscaledValue().abs().toString();
-        return (score < 0 ? "-" : "") + digits.charAt(0) + (digits.length() > 1 ? "." + digits.substring(1) : "")
-                + (exponent < 0 ? "e-" : "e+") + (Math.abs(exponent) < 10 ? "0" : "") + Math.abs(exponent);
+        return DecimalText.of(new BigDecimal(score), DIGITS);
     }
 }

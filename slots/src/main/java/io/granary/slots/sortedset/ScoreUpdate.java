@@ -5,6 +5,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.memory.MemoryExhaustedException;
+import java.util.function.IntToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Sets or increments the scores of members: ZADD with its options. ZINCRBY and GEOADD are variants of it. */
@@ -31,12 +32,6 @@ public final class ScoreUpdate {
 
     private ScoreUpdate(SlotCall call) {
         this.call = call;
-    }
-
-    /** Reads the score from a group of arguments. Refuses invalid scores. */
-    @FunctionalInterface
-    public interface Scores {
-        double of(int firstOfGroup);
     }
 
     /** Reads the options of ZADD, which begin with argument 2. */
@@ -116,11 +111,12 @@ public final class ScoreUpdate {
      * Updates a sorted set and replies.
      *
      * @param step the number of arguments for each member; the last of them is the member
+     * @param scores reads the score of a member, given the first of its arguments. Refuses invalid scores
      */
-    public void run(int step, Scores scores) {
+    public void run(int step, IntToDoubleFunction scores) {
         // all scores are checked first, so that a command with an invalid score changes nothing
         for (int i = first; i < call.argc(); i += step) {
-            score = scores.of(i);
+            score = scores.applyAsDouble(i);
         }
         SortedSetValue found = SortedSetValue.toWrite(call, 1);
         if (found != null || !onlyPresent) {
@@ -137,14 +133,14 @@ public final class ScoreUpdate {
         }
     }
 
-    private void update(@Nullable SortedSetValue found, int step, Scores scores) {
+    private void update(@Nullable SortedSetValue found, int step, IntToDoubleFunction scores) {
         SortedSetValue set = found != null ? found : SortedSetValue.create(call, 1);
         set.expect((call.argc() - first) / step, call.settings().limits());
         String event = increments ? "zincr" : "zadd";
         int group = first;
         try {
             for (; group < call.argc(); group += step) {
-                update(set, group + step - 1, call.argc() - first == step ? score : scores.of(group));
+                update(set, group + step - 1, call.argc() - first == step ? score : scores.applyAsDouble(group));
             }
         } catch (MemoryExhaustedException full) {
             call.changedMany(added + updated);

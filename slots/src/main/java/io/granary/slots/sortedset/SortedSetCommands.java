@@ -12,10 +12,8 @@ import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.List;
 
 /** The commands on members of a sorted set that the arguments name. */
@@ -65,28 +63,7 @@ public final class SortedSetCommands {
     }
 
     private static void zrem(SlotCall call) {
-        Request request = call.request();
-        SortedSetValue set = SortedSetValue.toWrite(call, 1);
-        if (set == null) {
-            call.reply().integer(0);
-            return;
-        }
-        int i = 2;
-        try {
-            for (; i < call.argc() && set.size() > 0; i++) {
-                if (set.remove(request.bytes(), request.offset(i), request.length(i))) {
-                    call.changedMany(1);
-                }
-            }
-        } catch (MemoryExhaustedException full) {
-            call.keepPart(set.record(), false, i, "zrem");
-            throw full;
-        }
-        if (call.changes() > 0) {
-            call.alsoChanged(call.store(), 1, "zrem");
-            MemberRemoval.removeIfEmpty(call, 1, set);
-        }
-        call.reply().integer(call.changes());
+        SortedSetMembers.FAMILY.remove(call);
     }
 
     private static void zcard(SlotCall call) {

@@ -113,8 +113,7 @@ public final class SortedSetKind implements ValueKind {
 
     @Override
     public void repeat(Effects effects, SlotStore store, long record, MemorySegment bytes, long listpack) {
-        effects.request(store.database(), 2 + (int) Listpack.count(bytes, listpack)).arg("ZADD")
-                .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record));
+        effects.request(store, record, 2 + (int) Listpack.count(bytes, listpack), "ZADD");
         PackedElement member = new PackedElement();
         for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, STEP)) {
             member.read(bytes, at);
@@ -125,8 +124,7 @@ public final class SortedSetKind implements ValueKind {
             long expiryMs = PackedScore.expiryMs(bytes, Listpack.next(bytes, at));
             if (expiryMs != ExpiringMembers.NO_EXPIRY) {
                 member.read(bytes, at);
-                effects.request(store.database(), 6).arg("ZPEXPIREAT")
-                        .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record)).arg(expiryMs)
+                effects.request(store, record, 6, "ZPEXPIREAT").arg(expiryMs)
                         .arg("MEMBERS").arg(1).argCopy(member.bytes(), member.offset(), member.length());
             }
         }

@@ -14,7 +14,7 @@ final class SortedSetMembers extends MemberFamily {
     static final SortedSetMembers FAMILY = new SortedSetMembers();
 
     private SortedSetMembers() {
-        super("Z", Group.SORTED_SET, "Granary 0.1.0");
+        super("Z", "REM", "member", Group.SORTED_SET, "Granary 0.1.0");
     }
 
     /** Replicates the expiry of a member. Only while the call is recording. */

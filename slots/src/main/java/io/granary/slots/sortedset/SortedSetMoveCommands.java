@@ -8,7 +8,6 @@ import static io.granary.slots.command.KeyFlag.DELETE;
 import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
-import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
@@ -21,6 +20,7 @@ import io.granary.slots.packed.PackedElement;
 import io.granary.slots.sortedset.MemberRange.Ranks;
 import io.granary.slots.sortedset.SortedSetPopCommands.ScoreEnd;
 import java.util.List;
+import java.util.function.Function;
 
 /** ZMOVE, BZMOVE and ZMOVEMEMBER of Redis 8.12: they move members with their scores from one sorted set to another. */
 public final class SortedSetMoveCommands {
@@ -89,9 +89,8 @@ public final class SortedSetMoveCommands {
         ScoreEnd end = ScoreEnd.of(call, MODE);
         long timeoutMs = KeyWait.timeoutMs(call, MODE + 1);
         long count = count(call, MODE + 2);
-        if (!moveEnd(call, end, count) && !call.await(new KeyWait(SOURCE, SOURCE + 1, ValueType.SORTED_SET, timeoutMs,
-                SortedSetMoveCommands::bzmove, ReplyWriter::nullArray))) {
-            call.reply().nullArray();
+        if (!moveEnd(call, end, count)) {
+            call.awaitOrReply(new KeyWait(SOURCE, SOURCE + 1, ValueType.SORTED_SET, timeoutMs, SortedSetMoveCommands::bzmove));
         }
     }
 
@@ -110,18 +109,13 @@ public final class SortedSetMoveCommands {
     /** Neighbouring members of a set, from a rank on. */
     private record Selection(long first, long count, boolean descending) {}
 
-    /** Selects members of the source. */
-    private interface Selector {
-        Selection select(SortedSetValue source);
-    }
-
-    private static void move(SlotCall call, Selector selector) {
+    private static void move(SlotCall call, Function<SortedSetValue, Selection> selector) {
         SortedSetValue source = SortedSetValue.toWrite(call, SOURCE);
         if (source == null) {
             call.reply().nullArray();
             return;
         }
-        Selection selection = selector.select(source);
+        Selection selection = selector.apply(source);
         try (MemberList selected = new MemberList(); MemberMove move = new MemberMove(call, source)) {
             SortedSetCursor cursor = source.cursor(selection.first, selection.count, selection.descending);
             while (cursor.next()) {

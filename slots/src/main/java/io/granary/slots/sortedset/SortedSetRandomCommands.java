@@ -5,6 +5,7 @@ import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.RO;
 
 import io.granary.resp.DoubleText;
+import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.ElementScan;
 import io.granary.slots.command.Errors;
@@ -49,10 +50,7 @@ public final class SortedSetRandomCommands {
             }
             return;
         }
-        long count = call.integerArg(2);
-        if (count == Long.MIN_VALUE) {
-            throw Errors.err("value is out of range, value must between " + -Long.MAX_VALUE + " and " + Long.MAX_VALUE);
-        }
+        long count = Arguments.signedCount(call.request(), 2);
         if (call.argc() > 4 || call.argc() == 4 && !call.is(3, "WITHSCORES")) {
             throw Errors.SYNTAX;
         }

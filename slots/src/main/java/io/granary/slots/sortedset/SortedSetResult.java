@@ -96,7 +96,6 @@ public final class SortedSetResult implements AutoCloseable {
 
     /** As {@link #store(String)}, for the key in another argument. */
     public void store(int keyArg, String event) {
-        SlotStore keys = call.store();
         long previous = call.lookupWrite(keyArg);
         long size = set.size();
         if (repeatsMembers && (size > 0 || previous != SlotStore.NONE)) {
@@ -107,13 +106,8 @@ public final class SortedSetResult implements AutoCloseable {
             if (size <= limits.sortedSetEntries() && longest <= limits.sortedSetValueBytes()) {
                 set.callListpack();
             }
-            call.move(workbench, set.record(), keys, keyArg, SlotCall.NO_EXPIRY);
-            call.changed(keyArg, event);
-        } else if (previous != SlotStore.NONE) {
-            keys.remove(previous, call.hash(keyArg));
-            call.changed(keyArg, "del");
         }
-        call.reply().integer(size);
+        call.storeResult(keyArg, previous, set.record(), size, event);
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.granary.slots.sortedset;
 
 import io.granary.slots.command.CollectionLimits;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.command.TreeGrowth;
 import io.granary.slots.keyspace.Encoding;
@@ -25,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * sorted set is never left empty: a command that removes the last member removes the key.
  */
 public final class SortedSetValue extends ScoredMembers {
-
-    private static final int SORTED_SET = ValueType.SORTED_SET.code;
 
     /** A set whose expired members are visible. */
     SortedSetValue(SlotStore store, long record, long hash, Trees trees) {
@@ -63,21 +60,13 @@ public final class SortedSetValue extends ScoredMembers {
     }
 
     private static @Nullable SortedSetValue view(SlotCall call, int keyArg, long record) {
-        if (record == SlotStore.NONE) {
-            return null;
-        }
-        if (call.store().type(record) != SORTED_SET) {
-            throw Errors.WRONG_TYPE;
-        }
-        return new SortedSetValue(call.store(), record, call.hash(keyArg), call.trees(), call.visibleFromMs());
+        return call.isPresent(record, ValueType.SORTED_SET)
+                ? new SortedSetValue(call.store(), record, call.hash(keyArg), call.trees(), call.visibleFromMs()) : null;
     }
 
     /** Creates an empty sorted set for a key that does not exist. The caller must add a member at once. */
     static SortedSetValue create(SlotCall call, int keyArg) {
-        MemorySegment empty = call.scratch(Listpack.EMPTY_BYTES);
-        Listpack.writeEmpty(empty, 0);
-        long record = call.put(call.store(), keyArg, SlotStore.NONE, empty, 0, Listpack.EMPTY_BYTES,
-                Encoding.LISTPACK.kind(ValueType.SORTED_SET), SlotCall.NO_EXPIRY);
+        long record = call.putEmptyListpack(keyArg, ValueType.SORTED_SET);
         return new SortedSetValue(call.store(), record, call.hash(keyArg), call.trees());
     }
 

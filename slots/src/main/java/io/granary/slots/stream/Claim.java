@@ -68,7 +68,7 @@ final class Claim {
 
     /** Claims the present pending entry if its last delivery was at least {@code minIdleMs} ago. */
     void pending(long minIdleMs) {
-        if (!entries.find(pending.ms(), pending.sequence())) {
+        if (!repeatsRelease() && !entries.find(pending.ms(), pending.sequence())) {
             effects.dropped(pending, group);
             deleted.add(pending.id());
             pending.remove();
@@ -76,6 +76,15 @@ final class Claim {
         } else if (minIdleMs == 0 || call.nowMs() - pending.deliveredMs() >= minIdleMs) {
             claim(pending.ms(), pending.sequence(), pending.deliveries());
         }
+    }
+
+    /**
+     * Whether the request repeats an XNACK of the present entry, which stays pending even if it is deleted. XNACK gives the entry a new
+     * number. A request with the number that it already has means that the primary has dropped it: see {@link GroupEffects#dropped}.
+     */
+    private boolean repeatsRelease() {
+        return releases && options.justId()
+                && (pending.consumer() != consumer.number() || pending.deliveredMs() != options.deliveredMs());
     }
 
     /** Makes an entry pending that was not pending, if it exists in the stream. */

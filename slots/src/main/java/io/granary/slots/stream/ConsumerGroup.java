@@ -164,6 +164,8 @@ public final class ConsumerGroup {
 
     /** Removes a consumer with its pending entries. */
     public void remove(Consumer consumer) {
+        pending.prepareRemoval(number, consumer.number());
+        names.prepareRemoval(number, consumer.number(), Consumer.FACTS_BYTES);
         for (boolean more = pending.seek(number, consumer.number(), 0, 0); more; more = pending.next()) {
             pending.remove();
         }

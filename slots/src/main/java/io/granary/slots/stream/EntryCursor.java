@@ -5,6 +5,7 @@ import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.IdTree;
 import java.lang.foreign.MemorySegment;
+import java.util.function.Consumer;
 
 /**
  * Iterates over the entries of a stream between two IDs, in either direction. It skips deleted entries. The entries must not
@@ -96,7 +97,7 @@ public final class EntryCursor {
             }
         }
         long end = tree.end();
-        long start = entryBefore(end);
+        long start = entryBefore(memory, end);
         read(start);
         if (StreamId.compare(ms, sequence, lowMs, lowSequence) < 0) {
             next = end;
@@ -110,7 +111,7 @@ public final class EntryCursor {
             if (start == firstEntry) {
                 return;
             }
-            start = entryBefore(start);
+            start = entryBefore(memory, start);
             read(start);
         }
     }
@@ -123,7 +124,7 @@ public final class EntryCursor {
     }
 
     /** The start of the entry that ends at an offset. */
-    private long entryBefore(long at) {
+    static long entryBefore(MemorySegment memory, long at) {
         long last = Listpack.previous(memory, at);
         long start = last;
         for (long i = Listpack.integer(memory, last); i > 0; i--) {
@@ -157,7 +158,7 @@ public final class EntryCursor {
                 continue;
             }
             if (backwards) {
-                next = entryBefore(next);
+                next = entryBefore(memory, next);
                 read(next);
             } else {
                 read(next);
@@ -226,27 +227,20 @@ public final class EntryCursor {
         return fields;
     }
 
-    /** Receives fields and values. */
-    @FunctionalInterface
-    public interface ElementVisitor {
-
-        void visit(PackedElement element);
-    }
-
     /** Passes each field, and then its value, to the visitor. */
-    public void forEach(ElementVisitor visitor) {
+    public void forEach(Consumer<PackedElement> visitor) {
         PackedElement element = new PackedElement();
         long field = nodeFieldsAt;
         long at = content;
         for (int i = 0; i < fields; i++) {
             if (hasNodeFields()) {
-                visitor.visit(element.read(memory, field));
+                visitor.accept(element.read(memory, field));
                 field = Listpack.next(memory, field);
             } else {
-                visitor.visit(element.read(memory, at));
+                visitor.accept(element.read(memory, at));
                 at = Listpack.next(memory, at);
             }
-            visitor.visit(element.read(memory, at));
+            visitor.accept(element.read(memory, at));
             at = Listpack.next(memory, at);
         }
     }

@@ -84,4 +84,22 @@ final class GroupEffects {
         int start = StreamId.write(ms, sequence, text);
         return effects.argCopy(text, start, StreamId.TEXT_BYTES_MAX - start);
     }
+
+    /**
+     * Replicates which groups no longer refer to an entry. Memory has run out before the entry was deleted, too, or before all groups
+     * have forgotten it.
+     */
+    static void repeatForgotten(SlotCall call, StreamValue stream, StreamId id) {
+        if (!call.recording()) {
+            return;
+        }
+        ConsumerGroups groups = stream.consumerGroups();
+        for (ConsumerGroup group : groups.all()) {
+            if (!groups.pending().find(group.number(), id.ms(), id.sequence())) {
+                NumberedNames.Name name = group.name();
+                call.precede(4).arg("XACK").arg(call.request(), 1).argCopy(name.memory(), name.offset(), name.length())
+                        .arg(id.toString());
+            }
+        }
+    }
 }

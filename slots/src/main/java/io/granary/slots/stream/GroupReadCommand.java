@@ -15,6 +15,7 @@ import io.granary.slots.command.KeyWait;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.ValueType;
 import java.util.List;
+import java.util.Map;
 
 /** XREADGROUP: returns entries to a consumer. These are entries that its group has not read, or pending entries of the consumer. */
 public final class GroupReadCommand {
@@ -82,7 +83,7 @@ public final class GroupReadCommand {
         }
         if (streams == 0) {
             if (options.timeoutMs() == ReadOptions.NONE || !call.await(new KeyWait(firstKey, behindKeys, ValueType.STREAM,
-                    options.timeoutMs(), GroupReadCommand::run, ReplyWriter::nullArray, true, claimableAtMs))) {
+                    options.timeoutMs(), GroupReadCommand::run, true, claimableAtMs, Map.of()))) {
                 reply.nullArray();
             }
         } else if (reply.resp3()) {

@@ -206,12 +206,7 @@ final class NodeWriter {
         if (trim.byLength()) {
             return tree.size() - tree.entries() >= trim.length();
         }
-        long last = Listpack.previous(memory, tree.end());
-        long at = last;
-        for (long i = Listpack.integer(memory, last); i > 0; i--) {
-            at = Listpack.previous(memory, at);
-        }
-        at = Listpack.next(memory, at);
+        long at = Listpack.next(memory, EntryCursor.entryBefore(memory, tree.end()));
         long ms = tree.masterMs() + Listpack.integer(memory, at);
         long sequence = tree.masterSequence() + Listpack.integer(memory, Listpack.next(memory, at));
         return trim.isBefore(ms, sequence);

@@ -158,6 +158,16 @@ final class NumberedNames {
         return more || tree.seek(owner, NAMES, 0, 0) ? (int) tree.sequence() : number;
     }
 
+    /** Makes sure that there is memory for the removal of a name. */
+    void prepareRemoval(int owner, int number, int factsBytes) {
+        Name name = name(number, factsBytes);
+        if (tree.find(owner, NAMES, tree.hash(name.memory, name.offset, name.length), number & 0xFFFFFFFFL)) {
+            tree.change();
+        }
+        facts(number);
+        tree.change();
+    }
+
     /** Removes a name, but not the data that refer to it. */
     void remove(int owner, int number, int factsBytes) {
         Name name = name(number, factsBytes);

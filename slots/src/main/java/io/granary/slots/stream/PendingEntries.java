@@ -270,6 +270,16 @@ public final class PendingEntries {
         deliveries = withDeliveries;
     }
 
+    /** Makes sure that there is memory for the removal of a consumer's pending entries. Only during a snapshot, this allocates memory. */
+    void prepareRemoval(int ofGroup, int ofConsumer) {
+        for (boolean more = seek(ofGroup, ofConsumer, 0, 0); more; more = next()) {
+            tree.change();
+            if (tree.find(ofConsumer, PENDING, ms, sequence)) {
+                tree.change();
+            }
+        }
+    }
+
     /** Removes the present entry. Afterwards, {@link #next} shows the one that follows it. */
     public void remove() {
         int shown = owner;

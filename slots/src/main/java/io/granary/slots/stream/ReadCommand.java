@@ -131,7 +131,7 @@ public final class ReadCommand {
     private void await() {
         KeyWait wait = new KeyWait(
                 options.firstKey(), options.firstKey() + options.keys(), ValueType.STREAM, options.timeoutMs(),
-                again -> new ReadCommand(again, options, before).reply(), ReplyWriter::nullArray, false, 0, lastIds());
+                again -> new ReadCommand(again, options, before).reply(), false, 0, lastIds());
         if (options.timeoutMs() == ReadOptions.NONE || !call.await(wait)) {
             call.reply().nullArray();
         }

@@ -74,6 +74,10 @@ public final class ReferenceCommands {
                 call.reply().integer(group == null || acknowledge(group, id) ? delete(stream, options, id) : NOT_FOUND);
             } catch (MemoryExhaustedException full) {
                 repeat(options, i);
+                GroupEffects.repeatForgotten(call, stream, id);
+                if (stream.length() < before) {
+                    call.alsoChanged(call.store(), KEY, "xdel");
+                }
                 throw full;
             }
         }
@@ -105,7 +109,7 @@ public final class ReferenceCommands {
 
     /** Replicates the command for the first IDs only, because memory ran out for the others. */
     private void repeat(DeletionOptions options, int ids) {
-        if (call.recording() && call.changes() > 0) {
+        if (call.recording() && ids > 0 && call.changes() > 0) {
             Request request = call.request();
             Effects effects = call.rewrite((acknowledges ? 6 : 5) + ids).arg(request, 0).arg(request, KEY);
             if (acknowledges) {

@@ -55,8 +55,7 @@ final class SectionEffects {
     }
 
     private Effects request(String command, int argc) {
-        return effects.request(store.database(), argc).arg(command)
-                .argCopy(store.memory(), store.keyOffset(record), store.keyLength(record));
+        return effects.request(store, record, argc, command);
     }
 
     /** Writes a request for each entry of a node. The node is already in the tree. */

@@ -4,7 +4,6 @@ import static io.granary.slots.memory.Layouts.LONG;
 
 import io.granary.resp.Request;
 import io.granary.slots.command.CollectionLimits;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
@@ -25,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * deleted.
  */
 public final class StreamValue {
-
-    private static final int STREAM = ValueType.STREAM.code;
 
     /** The key of the greatest deleted ID in {@link #groups}. The groups use other keys. */
     static final int MAX_DELETED = 0;
@@ -65,13 +62,7 @@ public final class StreamValue {
 
     /** The stream in the record that a look-up has returned, or null if the key does not exist. */
     static @Nullable StreamValue of(SlotCall call, long record) {
-        if (record == SlotStore.NONE) {
-            return null;
-        }
-        if (call.store().type(record) != STREAM) {
-            throw Errors.WRONG_TYPE;
-        }
-        return new StreamValue(call.store(), record, call.trees());
+        return call.isPresent(record, ValueType.STREAM) ? new StreamValue(call.store(), record, call.trees()) : null;
     }
 
     /** Creates an empty stream for a key that does not exist. */

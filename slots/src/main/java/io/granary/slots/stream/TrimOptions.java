@@ -196,6 +196,9 @@ final class TrimOptions {
         } catch (MemoryExhaustedException _) {
             // If memory runs out, the remaining entries stay, on replicas as well.
             inexact = true;
+            if (references == References.DELREF) {
+                GroupEffects.repeatForgotten(call, stream, stream.firstId());
+            }
         }
         return before - stream.length();
     }

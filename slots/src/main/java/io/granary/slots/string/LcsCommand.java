@@ -38,7 +38,6 @@ public final class LcsCommand {
 
     private LcsCommand() {}
 
-    /** The options of the command. */
     private record Options(boolean length, boolean ranges, long rangeLengthMin, boolean rangeLengths) {
 
         static Options parse(SlotCall call) {

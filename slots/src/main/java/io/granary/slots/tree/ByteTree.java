@@ -215,13 +215,4 @@ public final class ByteTree extends BlockTree {
     public long addressToWrite(long position) {
         return splice(addressOf(seek(position)), 0, 0);
     }
-
-    @Override
-    void writeLowestKey(long entry) {}
-
-    @Override
-    void summarizeLeaf(long entry, long of) {}
-
-    @Override
-    void summarize(long entry, long node) {}
 }

@@ -55,7 +55,6 @@ public final class ElementTree extends BlockTree implements Elements {
         return memory;
     }
 
-    /** The names in their order. */
     public NameOrder names() {
         return names;
     }
@@ -121,7 +120,7 @@ public final class ElementTree extends BlockTree implements Elements {
      */
     public int add(MemorySegment from, long offset, int length) {
         int number = (int) size();
-        seek(Math.max(0, number - 1));
+        seekLastLeaf();
         if (number > 0) {
             makeRoom();
         }
@@ -184,7 +183,7 @@ public final class ElementTree extends BlockTree implements Elements {
     /** Removes an element. The last element gets its number. This needs no memory if {@link #own} was called for both. */
     public void remove(int number) {
         int last = (int) size() - 1;
-        seek(last);
+        seekLastLeaf();
         ownPath();
         long moved = leaf;
         names.remove(number);
@@ -194,25 +193,16 @@ public final class ElementTree extends BlockTree implements Elements {
             ownPath();
             long removed = leaf;
             memory.set(INT, entry(height - 1), reference(moved));
-            seek(last);
+            seekLastLeaf();
             memory.set(INT, entry(height - 1), reference(removed));
         }
         removeLast();
     }
 
     private void removeLast() {
-        seek(size() - 1);
+        seekLastLeaf();
         ownPath();
         addElements(-1);
         removeEmptyLeaf();
     }
-
-    @Override
-    void writeLowestKey(long entry) {}
-
-    @Override
-    void summarizeLeaf(long entry, long of) {}
-
-    @Override
-    void summarize(long entry, long node) {}
 }

@@ -6,6 +6,7 @@ import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
 import java.lang.foreign.MemorySegment;
+import java.util.function.Consumer;
 
 /**
  * The fields of a large hash with their values, or the members of a large set, in the order of a keyed hash.
@@ -132,9 +133,10 @@ public final class FieldTree extends ExpiringTree {
      * Visits at least {@code count} entries, or all remaining ones if there are fewer. It always visits whole leaves.
      *
      * @param cursor 0 for a new scan, or the result of the last call
+     * @param visitor must not change the value
      * @return the cursor for the next call; 0 at the end
      */
-    public long scan(long cursor, long count, FieldVisitor visitor) {
+    public long scan(long cursor, long count, Consumer<FieldEntry> visitor) {
         long left = count;
         long position = cursor & END - 1;
         do {
@@ -145,24 +147,24 @@ public final class FieldTree extends ExpiringTree {
         return position;
     }
 
-    private long scanLeaf(long position, FieldVisitor visitor) {
+    private long scanLeaf(long position, Consumer<FieldEntry> visitor) {
         // The leaf may have been joined with the previous one since the last call.
         boolean whole = lower == position;
         long next = upper == END ? 0 : upper;
         entry.enter(leaf);
         while (entry.next()) {
             if (whole || position(entry.at, entry.header) >= position) {
-                visitor.visit(entry);
+                visitor.accept(entry);
             }
         }
         return next;
     }
 
     /** Visits all entries of a leaf that a snapshot reads. The leaf may belong to another value than the selected one. */
-    public void readLeaf(long of, FieldVisitor visitor) {
+    public void readLeaf(long of, Consumer<FieldEntry> visitor) {
         entry.enter(of);
         while (entry.next()) {
-            visitor.visit(entry);
+            visitor.accept(entry);
         }
     }
 
@@ -268,6 +270,11 @@ public final class FieldTree extends ExpiringTree {
         return true;
     }
 
+    /** Makes sure that there is memory for the removal of the entry that was found. A snapshot may own its leaf. Then find it again. */
+    public void prepareRemoval() {
+        splice(entry.at, 0, 0);
+    }
+
     /** Removes the entry that {@link #find} or {@link #at} has found. */
     public void remove() {
         long fieldCell = entry.fieldCell();
@@ -315,15 +322,16 @@ public final class FieldTree extends ExpiringTree {
      * Removes expired fields. The visitor sees each field before it is removed. A field may remain for up to a second after its
      * expiry.
      *
+     * @param visitor must not change the value
      * @return the number of removed fields; if it is less than {@code max}, no more fields have expired
      */
-    public int expire(long nowMs, int max, FieldVisitor visitor) {
+    public int expire(long nowMs, int max, Consumer<FieldEntry> visitor) {
         int removed = 0;
         while (removed < max && head.expiring() > 0 && seekExpired(nowMs)) {
             if (findExpired(nowMs)) {
                 // From here on the removal cannot fail, so the visitor may rely on it.
                 entry.show(splice(entry.at, 0, 0));
-                visitor.visit(entry);
+                visitor.accept(entry);
                 remove();
                 removed++;
             } else {

@@ -45,7 +45,6 @@ abstract class HashedTree extends BlockTree {
         return hash >>> Integer.SIZE;
     }
 
-    /** The position of an entry. */
     abstract long position(long entry, int header);
 
     /** Moves the path to the leaf where a position belongs. */
@@ -81,11 +80,6 @@ abstract class HashedTree extends BlockTree {
 
     private static long key(MemorySegment memory, long entry) {
         return memory.get(INT, entry + Node.KEY) & 0xFFFFFFFFL;
-    }
-
-    @Override
-    final void writeLowestKey(long entry) {
-        memory.set(INT, entry + Node.KEY, 0);
     }
 
     // -- split

@@ -327,15 +327,4 @@ public final class IdTree extends BlockTree {
         addElements(-leafElements());
         removeEmptyLeaf();
     }
-
-    @Override
-    void writeLowestKey(long entry) {
-        writeId(entry + Node.KEY, 0, 0);
-    }
-
-    @Override
-    void summarizeLeaf(long entry, long of) {}
-
-    @Override
-    void summarize(long entry, long node) {}
 }

@@ -270,15 +270,4 @@ public final class IndexTree extends BlockTree {
             more = nextWithEntry();
         }
     }
-
-    @Override
-    void writeLowestKey(long entry) {
-        memory.set(LONG, entry + Node.KEY, 0);
-    }
-
-    @Override
-    void summarizeLeaf(long entry, long of) {}
-
-    @Override
-    void summarize(long entry, long node) {}
 }

@@ -23,7 +23,6 @@ public final class KeyedTree extends BlockTree {
     private static final int SECOND = 4;
     private static final int MS = 8;
     private static final int SEQUENCE = 16;
-    private static final int KEY_BYTES = 24;
 
     private final FieldHash hash;
     private final IdTree above;
@@ -283,17 +282,4 @@ public final class KeyedTree extends BlockTree {
         addElements(-1);
         settle();
     }
-
-    @Override
-    void writeLowestKey(long entry) {
-        for (int i = 0; i < KEY_BYTES; i += Long.BYTES) {
-            memory.set(LONG, entry + Node.KEY + i, 0);
-        }
-    }
-
-    @Override
-    void summarizeLeaf(long entry, long of) {}
-
-    @Override
-    void summarize(long entry, long node) {}
 }

@@ -87,10 +87,4 @@ final class MemberTree extends HashedTree {
         }
         return next;
     }
-
-    @Override
-    void summarizeLeaf(long entry, long of) {}
-
-    @Override
-    void summarize(long entry, long node) {}
 }

@@ -33,6 +33,27 @@ public final class NameOrder extends BlockTree {
         return seekName(name, offset, length) ? number() : -1;
     }
 
+    /**
+     * As {@link #find}, if nothing has happened here since an element was added. Looks beside this element first, because the names in a
+     * file often are in their order, or in the opposite one.
+     */
+    public int findBesideAdded(MemorySegment name, long offset, int length) {
+        int order = compare(number(), name, offset, length);
+        if (order < 0 && isBelowEntry(at + Integer.BYTES, name, offset, length)) {
+            at += Integer.BYTES;
+            return -1;
+        }
+        return order > 0 && isAboveEntry(at - Integer.BYTES, name, offset, length) ? -1 : find(name, offset, length);
+    }
+
+    private boolean isBelowEntry(long entry, MemorySegment name, long offset, int length) {
+        return entry < leafEnd() ? compare(memory.get(INT, entry), name, offset, length) > 0 : height == 0 || isLastLeaf();
+    }
+
+    private boolean isAboveEntry(long entry, MemorySegment name, long offset, int length) {
+        return entry >= leaf + LEAF_HEADER_BYTES ? compare(memory.get(INT, entry), name, offset, length) < 0 : height == 0 || isFirstLeaf();
+    }
+
     /** Finds the first element whose name is not below the given one; returns false if there is none. */
     public boolean seekFrom(MemorySegment name, long offset, int length) {
         return seekName(name, offset, length) || isAtEntry();
@@ -170,13 +191,4 @@ public final class NameOrder extends BlockTree {
         seekNameOf(before);
         memory.set(INT, splice(at, 0, 0), number);
     }
-
-    @Override
-    void writeLowestKey(long entry) {}
-
-    @Override
-    void summarizeLeaf(long entry, long of) {}
-
-    @Override
-    void summarize(long entry, long node) {}
 }

@@ -254,8 +254,8 @@ public final class PlaceTree extends BlockTree {
 
     /** Removes {@code count} elements from a rank on. */
     public void remove(long rank, long count) {
-        if (head.isNoted() && count > 1) {
-            own(rank, count);
+        if (count > 1) {
+            prepareRemoval(rank, count);
         }
         long left = count;
         while (left > 0) {
@@ -278,10 +278,14 @@ public final class PlaceTree extends BlockTree {
         }
     }
 
-    /**
-     * Copies the nodes above some elements if a snapshot owns these nodes, so that the removal of these elements cannot fail
-     * halfway.
-     */
+    /** Makes sure that there is memory for the removal of these elements, also after other elements were added. */
+    public void prepareRemoval(long rank, long count) {
+        if (head.isNoted()) {
+            own(rank, count);
+        }
+    }
+
+    /** Copies the nodes above some elements if a snapshot owns these nodes. */
     private void own(long rank, long count) {
         long at = rank;
         while (at < rank + count) {
@@ -296,13 +300,4 @@ public final class PlaceTree extends BlockTree {
             at += elements - index;
         }
     }
-
-    @Override
-    void writeLowestKey(long entry) {}
-
-    @Override
-    void summarizeLeaf(long entry, long of) {}
-
-    @Override
-    void summarize(long entry, long node) {}
 }

@@ -17,18 +17,11 @@ public final class ScoreEntry {
     private static final int REFERENCE = 8;
 
     private final MemorySegment memory;
-    private final int shift;
     private double score;
     private long cell;
 
-    /** The leaf that is read, and the position of the entry in it. */
-    private long start;
-
-    private long at;
-
-    ScoreEntry(MemorySegment memory, int shift) {
+    ScoreEntry(MemorySegment memory) {
         this.memory = memory;
-        this.shift = shift;
     }
 
     static double score(MemorySegment memory, long entry) {
@@ -53,22 +46,6 @@ public final class ScoreEntry {
         for (long entry = leaf + BlockTree.LEAF_HEADER_BYTES; entry < end; entry += BYTES) {
             places.add(entry + REFERENCE);
         }
-    }
-
-    /** Moves behind the last entry of a leaf. */
-    void enter(long leaf) {
-        start = leaf + BlockTree.LEAF_HEADER_BYTES;
-        at = leaf + BlockTree.used(memory, leaf);
-    }
-
-    /** Moves to the previous entry; returns false before the first one. */
-    boolean previous() {
-        if (at == start) {
-            return false;
-        }
-        at -= BYTES;
-        show(cell(memory, shift, at), score(memory, at));
-        return true;
     }
 
     void show(long of, double itsScore) {

@@ -1,9 +1,9 @@
 package io.granary.slots.tree;
 
-
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
 import java.lang.foreign.MemorySegment;
+import java.util.function.Consumer;
 
 /**
  * The members of a large sorted set. They can be found by score and by name.
@@ -25,7 +25,7 @@ public final class ScoreTree extends ScoreOrder {
         this.hash = hash;
         this.members = new MemberTree(memory, hash);
         this.expiries = new ExpiryTree(memory, members);
-        this.entry = new ScoreEntry(this.memory, shift);
+        this.entry = new ScoreEntry(this.memory);
     }
 
     @Override
@@ -130,7 +130,7 @@ public final class ScoreTree extends ScoreOrder {
     }
 
     /** As {@link FieldTree#scan}. */
-    public long scan(long cursor, long count, ScoreVisitor visitor) {
+    public long scan(long cursor, long count, Consumer<ScoreEntry> visitor) {
         scanned.shortenTo(0);
         long next = cursor & HashedTree.END - 1;
         do {
@@ -138,7 +138,7 @@ public final class ScoreTree extends ScoreOrder {
         } while (next != 0 && scanned.size() < count);
         for (int i = 0; i < scanned.size(); i++) {
             entry.show(scanned.get(i), MemberCell.score(memory, scanned.get(i)));
-            visitor.visit(entry);
+            visitor.accept(entry);
         }
         return next;
     }
@@ -147,11 +147,11 @@ public final class ScoreTree extends ScoreOrder {
      * Visits the members of a leaf that a snapshot reads, in their order. The leaf may belong to another value than the selected
      * one.
      */
-    public void readLeaf(long of, ScoreVisitor visitor) {
+    public void readLeaf(long of, Consumer<ScoreEntry> visitor) {
         long end = of + used(memory, of);
         for (long at = of + LEAF_HEADER_BYTES; at < end; at += ScoreEntry.BYTES) {
             entry.show(ScoreEntry.cell(memory, shift, at), ScoreEntry.score(memory, at));
-            visitor.visit(entry);
+            visitor.accept(entry);
         }
     }
 
@@ -344,8 +344,8 @@ public final class ScoreTree extends ScoreOrder {
         return elementsBefore() + index;
     }
 
-    /** Removes at most {@code max} expired members. The visitor sees each one before it is removed. Returns their number. */
-    public int expire(long nowMs, int max, ScoreVisitor visitor) {
+    /** Removes at most {@code max} expired members, and returns their number. The visitor sees each one first, and must not change the value. */
+    public int expire(long nowMs, int max, Consumer<ScoreEntry> visitor) {
         int removed = (int) Math.min(max, countExpired(nowMs));
         for (int i = 0; i < removed; i++) {
             long cell = expiries().at(0);
@@ -353,7 +353,7 @@ public final class ScoreTree extends ScoreOrder {
             seekEntry(cell, entry.score());
             // From here on the removal cannot fail, so the visitor may rely on it.
             splice(entryAt(index), 0, 0);
-            visitor.visit(entry);
+            visitor.accept(entry);
             remove();
         }
         return removed;

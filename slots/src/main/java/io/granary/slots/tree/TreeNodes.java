@@ -272,14 +272,18 @@ abstract class TreeNodes extends TreePath {
         }
     }
 
-    // -- implemented by subclasses; called when nodes or leaves are split or joined
+    // -- called when nodes or leaves are split or joined; overridden by trees with other keys, or with summaries
 
     /** Writes a key below all others into the entry of a leaf that was the only node of the tree. */
-    abstract void writeLowestKey(long entry);
+    void writeLowestKey(long entry) {
+        for (int i = 0; i < kind.keyBytes; i += Integer.BYTES) {
+            memory.set(INT, entry + Node.KEY + i, 0);
+        }
+    }
 
     /** Writes the summary of a leaf into its entry. */
-    abstract void summarizeLeaf(long entry, long of);
+    void summarizeLeaf(long entry, long of) {}
 
     /** Writes the summary of an inner node into its entry. */
-    abstract void summarize(long entry, long node);
+    void summarize(long entry, long node) {}
 }

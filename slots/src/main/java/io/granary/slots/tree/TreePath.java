@@ -216,6 +216,18 @@ abstract class TreePath {
         return left;
     }
 
+    /** Moves the path to the last leaf. */
+    final void seekLastLeaf() {
+        height = head.height();
+        long cell = cell(head.root());
+        for (int level = 0; level < height; level++) {
+            nodes[level] = cell;
+            taken[level] = Node.children(memory, cell) - 1;
+            cell = cell(Node.reference(memory, entry(level)));
+        }
+        leaf = cell;
+    }
+
     /** Moves the path to the next leaf; returns false after the last one. */
     final boolean nextLeaf() {
         int level = height - 1;

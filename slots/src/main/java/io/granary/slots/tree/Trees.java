@@ -25,7 +25,6 @@ public final class Trees {
         this.hash = hash;
     }
 
-    /** Reads the head of a value. */
     public ValueHead head(long head) {
         return new ValueHead(memory.segment()).at(head);
     }
@@ -83,7 +82,6 @@ public final class Trees {
         };
     }
 
-    /** The tree for the members of a set. */
     public FieldTree set() {
         if (set == null) {
             set = new FieldTree(memory, TreeKind.SET, hash);
@@ -91,7 +89,6 @@ public final class Trees {
         return set;
     }
 
-    /** The tree for the fields of a hash. */
     public FieldTree fields() {
         if (fields == null) {
             fields = new FieldTree(memory, TreeKind.HASH, hash);

@@ -145,12 +145,11 @@ class EffectsTest {
         return written(0);
     }
 
-    /** The unit as words, after checking that it is as long as it said. */
+    /** The unit as words. */
     private String written(int selected) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         effects.write(selected, (source, offset, length) ->
                 out.writeBytes(source.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE)));
-        assertThat(effects.streamBytes(selected)).isEqualTo(out.size());
         return words(segment(out.toByteArray()));
     }
 

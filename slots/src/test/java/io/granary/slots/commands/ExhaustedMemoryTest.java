@@ -134,6 +134,26 @@ class ExhaustedMemoryTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"HSET, %s 1, HDEL, HKEYS k", "SADD, %s, SREM, SMEMBERS k", "ZADD, 1 %s, ZREM, ZRANGE k 0 -1"})
+    void replicasLackWhatThePrimaryHasRemoved(String addition, String form, String removal, String question) {
+        try (InProcess primary = new InProcess(false, NOW_MS); InProcess replica = new InProcess(false, NOW_MS)) {
+            for (InProcess server : List.of(primary, replica)) {
+                server.ask(addition + " k " + Stream.of(all("").split(" ")).map(form::formatted).collect(Collectors.joining(" ")));
+            }
+            primary.record();
+            String reply = "OOM";
+            for (int pages = 0; reply.startsWith("OOM"); pages++) {
+                reply = askWithLittleMemory(
+                        primary, addition + " k " + form.formatted("n" + pages), pages, removal + " k " + all(""));
+                repeatOn(replica, primary);
+                assertThat(primary.ask(question).items()).as("%d pages", pages)
+                        .containsExactlyInAnyOrderElementsOf(replica.ask(question).items());
+            }
+            assertThat(primary.ask(question).items()).hasSizeLessThan(ELEMENTS);
+        }
+    }
+
     /** Memory runs out while a bitmap becomes larger. Strings get all their memory before they change. */
     @Test
     void replicasHaveTheBitsOfThePrimary() {

@@ -34,11 +34,11 @@ class EvictionTest {
     void theWorstGoFirstMoreOrLess(boolean clustered, EvictionPolicy policy) {
         try (Fixture fixture = new Fixture(clustered)) {
             fill(fixture, policy);
-            Eviction eviction = new Eviction(fixture.keyspace);
+            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
             eviction.configure(policy, 10, 1);
             long limit = fixture.keyspace.usedMemory() - 1_000 * 128;
             List<Integer> gone = new ArrayList<>();
-            boolean made = eviction.makeRoom(limit, NOW_MS, new Random(1),
+            boolean made = eviction.makeRoom(limit, NOW_MS, new Random(1), () -> false,
                     (store, record) -> gone.add(Integer.parseInt(Fixture.text(store.key(record)))));
             assertThat(made).isTrue();
             assertThat(fixture.keyspace.usedMemory()).isLessThanOrEqualTo(limit);
@@ -56,7 +56,7 @@ class EvictionTest {
     void whoHasNoTimeLearnsAllTheSameThatNothingMayGo() {
         try (Fixture fixture = new Fixture(false)) {
             fill(fixture, EvictionPolicy.NOEVICTION);
-            Eviction eviction = new Eviction(fixture.keyspace);
+            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
             eviction.configure(EvictionPolicy.NOEVICTION, 5, 1);
             assertThat(eviction.makeRoom(1, NOW_MS, new Random(1), () -> true, (_, _) -> { })).isFalse();
             eviction.configure(EvictionPolicy.ALLKEYS_RANDOM, 5, 1);
@@ -73,9 +73,9 @@ class EvictionTest {
                 SlotStore store = fixture.store(key);
                 assertThat(store.notes().bless(store.find(key.getBytes(StandardCharsets.US_ASCII)), true)).isTrue();
             }
-            Eviction eviction = new Eviction(fixture.keyspace);
+            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
             eviction.configure(EvictionPolicy.ALLKEYS_LRU, 5, 1);
-            assertThat(eviction.makeRoom(-1, NOW_MS, new Random(1), (_, _) -> {})).isFalse();
+            assertThat(eviction.makeRoom(-1, NOW_MS, new Random(1), () -> false, (_, _) -> {})).isFalse();
             assertThat(fixture.keyspace.size(0)).isEqualTo(3);
             assertThat(eviction.leftOnlyBlessed()).isTrue();
             assertThat(fixture.keyspace.blessedKeys()).isEqualTo(3);
@@ -89,9 +89,9 @@ class EvictionTest {
     void itFailsOnlyWhenNothingMayGoAnyMore(EvictionPolicy policy) {
         try (Fixture fixture = new Fixture(true)) {
             fill(fixture, policy);
-            Eviction eviction = new Eviction(fixture.keyspace);
+            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
             eviction.configure(policy, 5, 1);
-            assertThat(eviction.makeRoom(-1, NOW_MS, new Random(1), (_, _) -> {})).isFalse();
+            assertThat(eviction.makeRoom(-1, NOW_MS, new Random(1), () -> false, (_, _) -> {})).isFalse();
             long left = policy == EvictionPolicy.NOEVICTION ? 5_000 : policy.onlyVolatile() ? 2_500 : 0;
             assertThat(fixture.keyspace.size(0)).isEqualTo(left);
         }
@@ -117,10 +117,10 @@ class EvictionTest {
                 fixture.put("k" + i, "x");
             }
             fixture.put("rare", "x", NOW_MS);
-            Eviction eviction = new Eviction(fixture.keyspace);
+            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
             eviction.configure(EvictionPolicy.VOLATILE_TTL, 5, 1);
             long limit = fixture.keyspace.usedMemory() - 1;
-            assertThat(eviction.makeRoom(limit, NOW_MS, new Random(1), (_, _) -> {})).isTrue();
+            assertThat(eviction.makeRoom(limit, NOW_MS, new Random(1), () -> false, (_, _) -> {})).isTrue();
             assertThat(fixture.has("rare")).isFalse();
         }
     }
@@ -129,7 +129,7 @@ class EvictionTest {
     void itStopsWhenTheTimeIsUp() {
         try (Fixture fixture = new Fixture(false)) {
             fill(fixture, EvictionPolicy.ALLKEYS_LRU);
-            Eviction eviction = new Eviction(fixture.keyspace);
+            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
             eviction.configure(EvictionPolicy.ALLKEYS_LRU, 5, 1);
             int[] asked = new int[1];
             assertThat(eviction.makeRoom(0, NOW_MS, new Random(1), () -> ++asked[0] > 10, (_, _) -> {})).isTrue();
@@ -145,9 +145,9 @@ class EvictionTest {
             }
             fixture.put("kept", "x");
             fixture.keyspace.store(1, 0).clear();
-            Eviction eviction = new Eviction(fixture.keyspace);
+            Eviction eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
             eviction.configure(EvictionPolicy.ALLKEYS_RANDOM, 5, 1);
-            assertThat(eviction.makeRoom(1_000, NOW_MS, new Random(1), (_, _) -> {})).isTrue();
+            assertThat(eviction.makeRoom(1_000, NOW_MS, new Random(1), () -> false, (_, _) -> {})).isTrue();
             assertThat(fixture.has("kept")).isTrue();
         }
     }

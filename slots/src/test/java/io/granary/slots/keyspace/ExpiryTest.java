@@ -25,7 +25,7 @@ class ExpiryTest {
                 }
             }
             List<String> seen = new ArrayList<>();
-            ActiveExpiry expiry = new ActiveExpiry(fixture.keyspace);
+            ActiveExpiry expiry = new ActiveExpiry(fixture.keyspace, () -> true, () -> 1);
             for (int i = 0; i < 2_000 && seen.size() < dying.size(); i++) {
                 expiry.step(1_001, () -> false, (store, record) -> seen.add(Fixture.text(store.key(record))));
             }
@@ -43,7 +43,7 @@ class ExpiryTest {
             for (int i = 0; i < 5_000; i++) {
                 fixture.put("dead" + i, "x", 1);
             }
-            ActiveExpiry expiry = new ActiveExpiry(fixture.keyspace);
+            ActiveExpiry expiry = new ActiveExpiry(fixture.keyspace, () -> true, () -> 1);
             assertThat(expiry.step(10, () -> false, (_, _) -> {})).isEqualTo(5_000);
             for (int i = 0; i < 5_000; i++) {
                 fixture.put("alive" + i, "x", 1_000);
@@ -70,12 +70,16 @@ class ExpiryTest {
         }
     }
 
+    private static int expire(Fixture fixture, long nowMs) {
+        return new ActiveExpiry(fixture.keyspace, () -> true, () -> 1).step(nowMs, () -> false, (_, _) -> {});
+    }
+
     @Test
     void aKeyDiesWhenItsTimeIsOverNotBefore() {
         try (Fixture fixture = new Fixture(false)) {
             fixture.put("k", "x", 1_000);
-            assertThat(fixture.only().expire(1_000, 10, _ -> {})).isZero();
-            assertThat(fixture.only().expire(1_001, 10, _ -> {})).isEqualTo(1);
+            assertThat(expire(fixture, 1_000)).isZero();
+            assertThat(expire(fixture, 1_001)).isEqualTo(1);
             assertThat(fixture.keyspace.usedMemory()).isZero();
         }
     }
@@ -87,7 +91,7 @@ class ExpiryTest {
             fixture.put("other", "x", 1);
             List<String> told = new ArrayList<>();
             fixture.only().clients().watch(Fixture.bytes("watched"), (_, _) -> told.add(fixture.get("watched")));
-            fixture.only().expire(5, 10, _ -> {});
+            expire(fixture, 5);
             assertThat(told).containsExactly((String) null);
             assertThat(fixture.keyspace.size(0)).isZero();
         }

@@ -64,12 +64,12 @@ final class HiddenSlotsTest {
     void theyNeitherExpireNorAreEvicted() {
         put(HIDDEN, "hidden", 1000);
         keyspace.hidden().add(SlotSet.of(HIDDEN));
-        assertThat(new ActiveExpiry(keyspace).step(2000, () -> false, (_, _) -> { })).isZero();
-        Eviction eviction = new Eviction(keyspace);
+        assertThat(new ActiveExpiry(keyspace, () -> true, () -> 1).step(2000, () -> false, (_, _) -> { })).isZero();
+        Eviction eviction = new Eviction(keyspace, () -> true, () -> false);
         eviction.configure(EvictionPolicy.ALLKEYS_RANDOM, 5, 1);
-        assertThat(eviction.makeRoom(0, 2000, new SplittableRandom(1), (_, _) -> { })).as("nothing may go").isFalse();
+        assertThat(eviction.makeRoom(0, 2000, new SplittableRandom(1), () -> false, (_, _) -> { })).as("nothing may go").isFalse();
         assertThat(keyspace.store(0, HIDDEN).size()).isOne();
         keyspace.hidden().remove(SlotSet.of(HIDDEN));
-        assertThat(new ActiveExpiry(keyspace).step(2000, () -> false, (_, _) -> { })).isOne();
+        assertThat(new ActiveExpiry(keyspace, () -> true, () -> 1).step(2000, () -> false, (_, _) -> { })).isOne();
     }
 }

@@ -69,8 +69,8 @@ class SnapshotModelTest {
             this.fixture = fixture;
             this.random = new Random(seed);
             this.clustered = fixture.clustered;
-            this.expiry = new ActiveExpiry(fixture.keyspace);
-            this.eviction = new Eviction(fixture.keyspace);
+            this.expiry = new ActiveExpiry(fixture.keyspace, () -> true, () -> 1);
+            this.eviction = new Eviction(fixture.keyspace, () -> true, () -> false);
             eviction.configure(EvictionPolicy.ALLKEYS_RANDOM, 5, 1);
             for (int i = 0; i < DATABASES; i++) {
                 model.add(new HashMap<>());

@@ -19,6 +19,7 @@ import io.granary.slots.commands.SlotCommands;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.KeyHash;
 import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.MemoryOptions;
@@ -27,9 +28,12 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -108,6 +112,22 @@ public final class InProcess implements Conversation {
             throw new AssertionError("effects that are no requests", e);
         }
         return requests;
+    }
+
+    /** The digests of all values in a database of a server without cluster mode, by their keys. */
+    public Map<String, Long> digests(int ofDatabase) {
+        Map<String, Long> digests = new TreeMap<>();
+        SlotStore store = keyspace.store(ofDatabase, 0);
+        long cursor = 0;
+        do {
+            cursor = store.table().scan(cursor, Integer.MAX_VALUE, record -> digests.put(key(store, record), ValueSum.of(store, record)));
+        } while (cursor != 0);
+        return digests;
+    }
+
+    private static String key(SlotStore store, long record) {
+        byte[] name = store.memory().asSlice(store.keyOffset(record), store.keyLength(record)).toArray(ValueLayout.JAVA_BYTE);
+        return new String(name, StandardCharsets.ISO_8859_1);
     }
 
     /** A call whose effects go into the stream. */

@@ -5,12 +5,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.command.ValueDigest;
 import io.granary.slots.keyspace.SlotStore;
-import io.granary.slots.keyspace.ValueType;
-import io.granary.slots.types.ValueKinds;
-import java.lang.foreign.MemorySegment;
-import java.util.zip.CRC32C;
 
 /**
  * Fails if a command has changed data and is then refused. Such a change would not get into the log: replicas would never have it, and
@@ -25,7 +20,6 @@ final class RefusalCheck {
     private static final long VALUE_BYTES_MAX = 64 * 1024;
 
     private final SlotCall call;
-    private final CRC32C crc = new CRC32C();
     private Command<SlotCall> command;
     private long before;
 
@@ -66,47 +60,6 @@ final class RefusalCheck {
         if (record == SlotStore.NONE || call.hasExpired(store, record) || store.memoryUsage(record) > VALUE_BYTES_MAX) {
             return 0;
         }
-        Sum sum = new Sum();
-        ValueKinds.of(ValueType.of(store.type(record))).digest(store, record, sum);
-        return 31 * (31 * sum.total + store.type(record)) + store.expiry(record);
-    }
-
-    /** The digest of one value. The order of its elements does not matter. */
-    private final class Sum implements ValueDigest {
-
-        private long total = 1;
-        private long element;
-
-        private long hash(MemorySegment bytes, long offset, long length) {
-            crc.reset();
-            crc.update(bytes.asSlice(offset, length).asByteBuffer());
-            return crc.getValue() + (length << Integer.SIZE);
-        }
-
-        @Override
-        public void ordered(MemorySegment bytes, long offset, long length) {
-            total = 31 * total + hash(bytes, offset, length);
-        }
-
-        @Override
-        public void unordered(MemorySegment bytes, long offset, long length) {
-            total += hash(bytes, offset, length);
-        }
-
-        @Override
-        public void part(MemorySegment bytes, long offset, long length) {
-            element = 31 * element + hash(bytes, offset, length);
-        }
-
-        @Override
-        public void expires() {
-            element++;
-        }
-
-        @Override
-        public void endElement() {
-            total += element * element;
-            element = 0;
-        }
+        return ValueSum.of(store, record);
     }
 }

@@ -28,7 +28,6 @@ final class ScoreTreeModel extends TreeModel {
     private final int names;
     private final int scores;
     private final ScoreTree tree;
-    private final ScoreEntry read;
     private final Map<String, Member> byName = new HashMap<>();
     private final TreeSet<Member> byScore = new TreeSet<>(ORDER);
 
@@ -47,7 +46,6 @@ final class ScoreTreeModel extends TreeModel {
         this.names = names;
         this.scores = scores;
         this.tree = new ScoreTree(slot.memory, hash);
-        this.read = new ScoreEntry(slot.memory.segment(), slot.memory.referenceShift());
         this.head = tree.create(slot);
     }
 
@@ -242,10 +240,9 @@ final class ScoreTreeModel extends TreeModel {
     @Override
     @SuppressWarnings("unchecked")
     void collect(Object into, long leaf, long elements) {
-        int count = 0;
-        for (read.enter(leaf); read.previous(); count++) {
-            ((List<Member>) into).add(shown(read));
-        }
-        assertThat(count).isEqualTo(elements);
+        List<Member> members = new ArrayList<>();
+        tree.readLeaf(leaf, entry -> members.add(shown(entry)));
+        assertThat(members).hasSize((int) elements);
+        ((List<Member>) into).addAll(members.reversed());
     }
 }

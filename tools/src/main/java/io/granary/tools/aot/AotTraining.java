@@ -1,21 +1,20 @@
 package io.granary.tools.aot;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.SilentReplica;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.LocalCluster;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.stream.Stream;
 
 /**
  * The training run for the JVM's AOT caches. It runs a finished distribution for a short time, and stores an AOT cache for each
@@ -81,11 +80,9 @@ public final class AotTraining {
 
     /** Removes the folder. A node that has not ended may still write there. Then some files remain, which is no reason to fail. */
     private static void remove(Path stage) {
-        try (Stream<Path> files = Files.walk(stage)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
-        } catch (IOException | UncheckedIOException e) {
+        try {
+            MoreFiles.deleteRecursively(stage, RecursiveDeleteOption.ALLOW_INSECURE);
+        } catch (IOException e) {
             System.out.println("Left behind: " + stage);
         }
     }

@@ -8,6 +8,7 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.ShownName;
 import io.granary.tools.cluster.Survey;
@@ -182,8 +183,7 @@ public final class SharedRestoration {
     }
 
     private static String value(Connection connection, String setting) throws IOException {
-        List<Frame> reply = connection.call("CONFIG", "GET", setting).items();
-        return reply.size() < 2 ? "" : reply.get(1).text();
+        return Replies.setting(connection.call("CONFIG", "GET", setting));
     }
 
     private void change(Connection connection, String item, List<Object> command) throws IOException {

@@ -32,6 +32,11 @@ public final class Replies {
         return texts;
     }
 
+    /** The value in a reply of CONFIG GET; empty if the server does not have the directive, or does not show it to this user. */
+    public static String setting(Frame reply) {
+        return reply.items().size() < 2 ? "" : reply.items().get(1).text();
+    }
+
     /** The elements of an array, also of an array of keys and values. */
     public static List<Frame> flat(Frame reply) {
         if (reply instanceof MapFrame(List<Frame.Pair> pairs)) {

@@ -1,14 +1,7 @@
 package io.granary.tools.client;
 
-import io.granary.resp.RequestEncoder;
-import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
+import java.io.OutputStream;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -16,21 +9,18 @@ import java.util.concurrent.TimeUnit;
 public final class SilentReplica implements AutoCloseable {
 
     private static final int PIECE_BYTES = 64 * 1024;
-    private static final int MARK_BYTES = 40;
-    private static final String STREAMED = "$EOF:";
     private static final long ACK_NANOS = 1_000_000_000L;
     private static final int SYNC_SECONDS = 120;
+    private static final int NO_TIMEOUT = 0;
 
-    private final Socket socket;
-    private final InputStream in;
+    private final SyncConnection connection;
     private final Thread thread;
     private long offset;
     private final CountDownLatch settled = new CountDownLatch(1);
     private volatile boolean synced;
 
     private SilentReplica(Address primary) throws IOException {
-        socket = new Socket(primary.host(), primary.port());
-        in = new BufferedInputStream(socket.getInputStream(), PIECE_BYTES);
+        connection = new SyncConnection(primary, Access.within(NO_TIMEOUT));
         thread = Thread.ofPlatform().daemon().name("silent replica").unstarted(this::run);
     }
 
@@ -56,11 +46,9 @@ public final class SilentReplica implements AutoCloseable {
 
     private void run() {
         try {
-            ask("REPLCONF", "capa", "eof", "capa", "psync2");
-            line();
-            ask("PSYNC", "?", "-1");
-            offset = Long.parseLong(line().split(" ")[2]);
-            skipSnapshot(line());
+            connection.ask("REPLCONF", "capa", "eof", "capa", "psync2");
+            offset = Long.parseLong(connection.ask("PSYNC", "?", "-1").split(" ")[2]);
+            connection.copySnapshot(connection.line(), OutputStream.nullOutputStream());
             acknowledge();
             synced = true;
             settled.countDown();
@@ -72,56 +60,11 @@ public final class SilentReplica implements AutoCloseable {
         }
     }
 
-    private void ask(String... words) throws IOException {
-        socket.getOutputStream().write(RequestEncoder.encode(words));
-    }
-
-    /** Reads a line. Empty lines only show that the primary is alive, so they are skipped. */
-    private String line() throws IOException {
-        ByteArrayOutputStream line = new ByteArrayOutputStream();
-        while (true) {
-            int next = in.read();
-            if (next < 0) {
-                throw new EOFException();
-            }
-            if (next == '\n' && line.size() > 0) {
-                return line.toString(StandardCharsets.ISO_8859_1).strip();
-            }
-            if (next != '\n') {
-                line.write(next);
-            }
-        }
-    }
-
-    private void skipSnapshot(String announcement) throws IOException {
-        if (!announcement.startsWith(STREAMED)) {
-            in.skipNBytes(Long.parseLong(announcement.substring(1)));
-            return;
-        }
-        byte[] mark = announcement.substring(STREAMED.length()).getBytes(StandardCharsets.ISO_8859_1);
-        byte[] last = new byte[MARK_BYTES];
-        byte[] piece = new byte[PIECE_BYTES];
-        while (!Arrays.equals(last, mark)) {   // the primary sends nothing after the mark until this replica acknowledges it
-            int length = read(piece);
-            int kept = Math.max(0, MARK_BYTES - length);
-            System.arraycopy(last, MARK_BYTES - kept, last, 0, kept);
-            System.arraycopy(piece, length - (MARK_BYTES - kept), last, kept, MARK_BYTES - kept);
-        }
-    }
-
-    private int read(byte[] piece) throws IOException {
-        int length = in.read(piece);
-        if (length < 0) {
-            throw new EOFException();
-        }
-        return length;
-    }
-
     private void follow() throws IOException {
         byte[] piece = new byte[PIECE_BYTES];
         long acknowledged = System.nanoTime();
         while (true) {
-            offset += read(piece);
+            offset += connection.read(piece, 0, piece.length);
             if (System.nanoTime() - acknowledged > ACK_NANOS) {
                 acknowledged = System.nanoTime();
                 acknowledge();
@@ -130,11 +73,11 @@ public final class SilentReplica implements AutoCloseable {
     }
 
     private void acknowledge() throws IOException {
-        ask("REPLCONF", "ACK", Long.toString(offset));
+        connection.say("REPLCONF", "ACK", Long.toString(offset));
     }
 
     @Override
     public void close() throws IOException {
-        socket.close();
+        connection.close();
     }
 }

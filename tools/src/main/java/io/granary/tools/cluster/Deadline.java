@@ -74,4 +74,19 @@ public final class Deadline {
         }
         return true;
     }
+
+    /** Sleeps. An interrupt ends the pause with an {@link IOException}, and the thread stays interrupted. */
+    public static void pause(long ms) throws IOException {
+        pause(ms, "interrupted");
+    }
+
+    /** As {@link #pause(long)}, with this message for the exception. */
+    public static void pause(long ms, String message) throws IOException {
+        try {
+            Thread.sleep(ms);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException(message, e);
+        }
+    }
 }

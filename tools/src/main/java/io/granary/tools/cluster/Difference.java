@@ -6,6 +6,7 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.Replies;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -84,8 +85,7 @@ public record Difference(String item, List<Address> nodes) {
 
     private static String shared(Address address, Access access) throws IOException {
         try (Connection connection = Connection.open(address, access)) {
-            List<Frame> setting = connection.call("CONFIG", "GET", DIRECTIVE).items();
-            return setting.size() < 2 ? "" : setting.get(1).text();
+            return Replies.setting(connection.call("CONFIG", "GET", DIRECTIVE));
         } catch (ErrorReply _) {
             return "";
         }
@@ -102,27 +102,17 @@ public record Difference(String item, List<Address> nodes) {
             }
             if (parts.contains("functions")) {
                 for (Frame library : connection.call("FUNCTION", "LIST", "WITHCODE").items()) {
-                    Map<String, Frame> fields = pairs(library);
+                    Map<String, Frame> fields = Replies.map(library);
                     items.put("library " + text(fields, "library_name"), text(fields, "library_code"));
                 }
             }
-            pairs(connection.call("CONFIG", "GET", "*")).forEach((name, value) -> {
+            Replies.map(connection.call("CONFIG", "GET", "*")).forEach((name, value) -> {
                 if (name.equals(DIRECTIVE) || parts.contains("settings") && SharedDirectives.areShared(name)) {
                     items.put("setting " + name, value.text());
                 }
             });
         }
         return new Contents(address, items);
-    }
-
-    /** The names and values that a reply contains in turn. */
-    private static Map<String, Frame> pairs(Frame reply) {
-        Map<String, Frame> pairs = new LinkedHashMap<>();
-        List<Frame> items = reply.items();
-        for (int i = 0; i + 1 < items.size(); i += 2) {
-            pairs.put(items.get(i).text(), items.get(i + 1));
-        }
-        return pairs;
     }
 
     private static String text(Map<String, Frame> fields, String name) {

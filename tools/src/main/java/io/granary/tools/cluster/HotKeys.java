@@ -54,7 +54,7 @@ public record HotKeys(List<Key> keys, List<String> problems) {
                 problems.add(node + ": " + Reason.of(failure));
             }
         }
-        sleep(begun.isEmpty() ? 0 : seconds);
+        Deadline.pause(begun.isEmpty() ? 0 : TimeUnit.SECONDS.toMillis(seconds));
         List<Key> keys = new ArrayList<>();
         begun.forEach((node, own) -> {
             try (Connection connection = Connection.open(node, access)) {
@@ -75,15 +75,6 @@ public record HotKeys(List<Key> keys, List<String> problems) {
         return new HotKeys(List.copyOf(keys), List.copyOf(problems));
     }
 
-    private static void sleep(int seconds) throws IOException {
-        try {
-            TimeUnit.SECONDS.sleep(seconds);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
-        }
-    }
-
     private static List<Key> keys(Address node, Frame reply) {
         if (reply instanceof Frame.Null || reply.items().isEmpty()) {
             return List.of();
@@ -101,9 +92,8 @@ public record HotKeys(List<Key> keys, List<String> problems) {
 
     private static Map<String, Double> sums(@Nullable Frame keys) {
         Map<String, Double> sums = new LinkedHashMap<>();
-        List<Frame> items = keys == null ? List.of() : keys.items();
-        for (int i = 0; i + 1 < items.size(); i += 2) {
-            sums.put(items.get(i).text(), number(items.get(i + 1)));
+        if (keys != null) {
+            Replies.map(keys).forEach((name, sum) -> sums.put(name, number(sum)));
         }
         return sums;
     }

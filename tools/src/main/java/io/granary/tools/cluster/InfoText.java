@@ -1,6 +1,7 @@
 package io.granary.tools.cluster;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /** The {@code field:value} lines that INFO and CLUSTER INFO answer with. */
@@ -25,5 +26,16 @@ public record InfoText(Map<String, String> fields) {
     /** The value of a field as a number, or -1 if the node does not report it. */
     public long number(String field) {
         return Long.parseLong(fields.getOrDefault(field, "-1"));
+    }
+
+    /** The server and its version from the section {@code server}, such as {@code valkey 8.0.1}; empty without this section. */
+    public String version() {
+        for (String server : List.of("granary", "valkey", "redis")) {
+            String version = text(server + "_version");
+            if (!version.isEmpty()) {
+                return server + " " + version;
+            }
+        }
+        return "";
     }
 }

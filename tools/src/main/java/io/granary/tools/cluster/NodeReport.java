@@ -145,12 +145,7 @@ public record NodeReport(
 
     /** {@code granary 0.1.0}, {@code redis 7.4.1}, {@code valkey 8.0.1}; empty if the node could not be asked. */
     public String version() {
-        for (String server : List.of("granary", "valkey", "redis")) {
-            if (!info.text(server + "_version").isEmpty()) {
-                return server + " " + info.text(server + "_version");
-            }
-        }
-        return "";
+        return info.version();
     }
 
     public boolean reachable() {

@@ -170,20 +170,26 @@ public final class SlotMove {
 
     private boolean migrate(List<Frame> keys, int database, NodeReport source, NodeReport target, boolean replace)
             throws IOException {
+        Object[] request = migration(keys, database, source, target, style.timeoutMs, replace, links.access());
+        return !call(source, database, request).text().equals("NOKEY");
+    }
+
+    /** A request for MIGRATE, with which the source sends keys to the target. */
+    public static Object[] migration(
+            List<Frame> keys, int database, NodeReport source, NodeReport target, int timeoutMs, boolean replace, Access access) {
         Address address = asSeenBy(source, target);
-        List<Object> words = new ArrayList<>(
-                List.of("MIGRATE", address.host(), address.port(), "", database, style.timeoutMs));
+        List<Object> words = new ArrayList<>(List.of("MIGRATE", address.host(), address.port(), "", database, timeoutMs));
         if (replace) {
             words.add("REPLACE");
         }
-        words.addAll(authentication(links.access()));
+        words.addAll(authentication(access));
         words.add("KEYS");
-        keys.forEach(key -> words.add(key.text().getBytes(StandardCharsets.ISO_8859_1)));
-        return !call(source, database, words.toArray()).text().equals("NOKEY");
+        keys.forEach(key -> words.add(((Frame.Bulk) key).bytes()));
+        return words.toArray();
     }
 
     /** The arguments of MIGRATE with which a source authenticates at a target. */
-    public static List<String> authentication(Access access) {
+    private static List<String> authentication(Access access) {
         if (access.password() == null) {
             return List.of();
         }
@@ -192,7 +198,7 @@ public final class SlotMove {
     }
 
     /** The address at which the source reaches the target. It may differ from the address that the tool uses. */
-    public static Address asSeenBy(NodeReport source, NodeReport target) {
+    private static Address asSeenBy(NodeReport source, NodeReport target) {
         return source.known().stream().filter(entry -> entry.id().equals(target.id()) && entry.address() != null)
                 .map(NodeEntry::address).findFirst().orElse(target.address());
     }

@@ -92,7 +92,6 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return reports.stream().noneMatch(NodeReport::isServer);
     }
 
-    /** The nodes that answered. */
     public List<NodeReport> answering() {
         return reports.stream().filter(NodeReport::reachable).toList();
     }

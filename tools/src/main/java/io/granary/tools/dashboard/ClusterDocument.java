@@ -79,18 +79,8 @@ record ClusterDocument(
                 node.sample().info().text("availability_zone"), node.primaryId(),
                 node.state().name().toLowerCase(Locale.ROOT).replace('_', '-'), node.problem() == null ? "" : node.problem(),
                 ranges(node.slots()), node.slots().size(), node.keys(), node.sample().count("maxmemory"),
-                node.sample().count("blocked_clients"), version(node.sample()), node.sample().count("uptime_in_seconds"),
+                node.sample().count("blocked_clients"), node.sample().info().version(), node.sample().count("uptime_in_seconds"),
                 values(node.activity()));
-    }
-
-    private static String version(Sample sample) {
-        for (String server : List.of("granary", "valkey", "redis")) {
-            String version = sample.info().text(server + "_version");
-            if (!version.isEmpty()) {
-                return server + " " + version;
-            }
-        }
-        return "";
     }
 
     private static int[] ranges(SlotSet slots) {

@@ -57,7 +57,6 @@ public final class Dashboard implements AutoCloseable {
         watch.start();
     }
 
-    /** The port on which the dashboard listens. */
     public int port() {
         return server.port();
     }

@@ -4,6 +4,7 @@ import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Databases;
+import io.granary.tools.cluster.Deadline;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -85,7 +86,7 @@ final class KeySearch implements Route {
                         Map<String, byte[]> found = new LinkedHashMap<>();
                         reply.get(1).items().forEach(key -> found.put(encoded(key), ((Frame.Bulk) key).bytes()));
                         keys.addAll(withTypes(connection, found, database));
-                        pause();
+                        Deadline.pause(PAUSE_MS);
                         enough = keys.size() >= KEYS_PER_ANSWER || System.nanoTime() >= endNs;
                     } while (!cursor.equals(BEGIN) && !enough);
                     boolean end = cursor.equals(BEGIN);
@@ -146,14 +147,5 @@ final class KeySearch implements Route {
     static String encoded(Frame key) {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(key instanceof Frame.Bulk(byte[] bytes)
                 ? bytes : key.text().getBytes(StandardCharsets.ISO_8859_1));
-    }
-
-    static void pause() throws IOException {
-        try {
-            Thread.sleep(PAUSE_MS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
-        }
     }
 }

@@ -4,6 +4,7 @@ import io.granary.slots.Slot;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.move.Measure;
 import io.granary.tools.move.SlotCensus;
@@ -70,7 +71,7 @@ final class SlotValues implements Route {
         }
         if (last == null || System.nanoTime() - last.atNs() > RECENT_NS) {
             last = new Reading(census.take(owners, measure), new Document(new long[0], ""), System.nanoTime());
-            pause();
+            Deadline.pause(SAMPLE_MS);
         }
         SlotCosts costs = census.take(owners, measure);
         long nowNs = System.nanoTime();
@@ -83,15 +84,6 @@ final class SlotValues implements Route {
             slots[slot] = before == null ? costs.of(slot) : Math.round(Math.max(0, costs.of(slot) - before.of(slot)) / seconds);
         }
         return new Document(slots, String.join("; ", notices));
-    }
-
-    private static void pause() throws IOException {
-        try {
-            Thread.sleep(SAMPLE_MS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
-        }
     }
 
     /** Without CLUSTER SLOT-STATS, the CLI would ask for the size of every key, which is too much work for a page. */

@@ -2,6 +2,7 @@ package io.granary.tools.granary;
 
 import io.granary.resp.Frame;
 import io.granary.tools.client.Address;
+import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
@@ -50,11 +51,7 @@ final class UndoCommand implements Callable<Integer> {
     private record Status(Address node, long deleted, boolean running, long restored, long writtenSince, long inMovedSlots, String problem) {
 
         static Status of(Address node, Links links) throws IOException {
-            Map<String, Frame> fields = new LinkedHashMap<>();
-            List<Frame> reply = links.call(node, "UNDO", "STATUS").items();
-            for (int i = 0; i + 1 < reply.size(); i += 2) {
-                fields.put(reply.get(i).text(), reply.get(i + 1));
-            }
+            Map<String, Frame> fields = Replies.map(links.call(node, "UNDO", "STATUS"));
             return new Status(node, number(fields, "deleted"), number(fields, "running") > 0, number(fields, "restored"),
                     number(fields, "written_since"), number(fields, "in_moved_slots"),
                     fields.containsKey("problem") ? fields.get("problem").text() : "");

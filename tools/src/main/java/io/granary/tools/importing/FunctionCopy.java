@@ -4,6 +4,7 @@ import io.granary.resp.Frame;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.Reason;
 import java.io.IOException;
@@ -73,13 +74,11 @@ final class FunctionCopy {
 
     /** A field of a reply that consists of names and values in turn. */
     private static Frame field(Frame reply, String name) {
-        List<Frame> items = reply.items();
-        for (int i = 0; i + 1 < items.size(); i += 2) {
-            if (items.get(i).text().equals(name)) {
-                return items.get(i + 1);
-            }
+        Frame value = Replies.map(reply).get(name);
+        if (value == null) {
+            throw new IllegalArgumentException("a library without " + name);
         }
-        throw new IllegalArgumentException("a library without " + name);
+        return value;
     }
 
     /** The names of the libraries that the cluster has now. */

@@ -1,10 +1,8 @@
 package io.granary.tools.move;
 
 import io.granary.resp.Frame;
-import io.granary.resp.Frame.Bulk;
 import io.granary.resp.Frame.ErrorFrame;
 import io.granary.tools.client.Access;
-import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.ConfigEpochs;
 import io.granary.tools.cluster.Databases;
@@ -147,16 +145,7 @@ final class Lane implements AutoCloseable {
     }
 
     private Object[] migration(List<Frame> keys, int database) {
-        Address address = SlotMove.asSeenBy(source, target);
-        List<Object> words = new ArrayList<>(
-                List.of("MIGRATE", address.host(), address.port(), "", database, style.timeoutMs()));
-        if (style.replace()) {
-            words.add("REPLACE");
-        }
-        words.addAll(SlotMove.authentication(links.access()));
-        words.add("KEYS");
-        keys.forEach(key -> words.add(((Bulk) key).bytes()));
-        return words.toArray();
+        return SlotMove.migration(keys, database, source, target, style.timeoutMs(), style.replace(), links.access());
     }
 
     @Override

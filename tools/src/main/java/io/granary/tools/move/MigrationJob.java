@@ -1,13 +1,13 @@
 package io.granary.tools.move;
 
 import io.granary.resp.Frame;
-import io.granary.resp.Frame.MapFrame;
-import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
+import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.plan.PlanFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -37,21 +37,9 @@ public record MigrationJob(Map<String, String> fields) {
     static List<MigrationJob> of(Connection node) throws IOException {
         List<MigrationJob> jobs = new ArrayList<>();
         for (Frame row : node.call("CLUSTER", "GETSLOTMIGRATIONS").items()) {
-            jobs.add(new MigrationJob(fields(row)));
+            jobs.add(new MigrationJob(Replies.texts(row)));
         }
         return jobs;
-    }
-
-    private static Map<String, String> fields(Frame row) {
-        Map<String, String> fields = new LinkedHashMap<>();
-        if (row instanceof MapFrame map) {
-            map.pairs().forEach(pair -> fields.put(pair.key().text(), pair.value().text()));
-        } else {
-            for (int i = 0; i + 1 < row.items().size(); i += 2) {
-                fields.put(row.items().get(i).text(), row.items().get(i + 1).text());
-            }
-        }
-        return fields;
     }
 
     private String field(String name) {
@@ -76,12 +64,7 @@ public record MigrationJob(Map<String, String> fields) {
 
     /** The slots, which the node reports as {@code 0-99 200-200}. */
     public SlotSet slots() {
-        List<SlotRange> slots = new ArrayList<>();
-        for (String range : field("slot_ranges").split("[ ,]+")) {
-            String[] ends = range.split("-");
-            slots.add(new SlotRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1])));
-        }
-        return SlotSet.of(slots);
+        return SlotSet.of(PlanFile.ranges(field("slot_ranges")));
     }
 
     public String targetId() {

@@ -192,17 +192,8 @@ final class Migrations implements Way {
             }
             patience = now.get().equals(last) ? patience : Deadline.inMs(access.timeoutMs());
             last = now.get();
-            pause(waitMs);
+            Deadline.pause(waitMs, "interrupted while slots were moved");
             waitMs = Math.min(MOST_WAIT_MS, waitMs * 2);
-        }
-    }
-
-    private static void pause(int ms) throws IOException {
-        try {
-            Thread.sleep(ms);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while slots were moved", e);
         }
     }
 }

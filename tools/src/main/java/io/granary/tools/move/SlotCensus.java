@@ -3,12 +3,13 @@ package io.granary.tools.move;
 import com.google.common.collect.Lists;
 import com.google.common.primitives.Ints;
 import io.granary.resp.Frame;
-import io.granary.resp.Frame.MapFrame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.Replies;
+import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.plan.SlotCosts;
 import java.io.IOException;
@@ -49,12 +50,7 @@ public final class SlotCensus {
     /** Takes the census twice and returns the differences. It is for counters, which only grow. */
     public SlotCosts takeOver(List<NodeReport> primaries, Measure counter, long ms) throws IOException {
         SlotCosts before = take(primaries, counter);
-        try {
-            Thread.sleep(ms);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while " + counter + " was measured", e);
-        }
+        Deadline.pause(ms, "interrupted while " + counter + " was measured");
         SlotCosts after = take(primaries, counter);
         long[] difference = new long[Slot.COUNT];
         for (int slot = 0; slot < difference.length; slot++) {
@@ -99,14 +95,11 @@ public final class SlotCensus {
     }
 
     private static long statistic(Frame fields, Measure measure) throws MissingStatistic {
-        List<Frame> words = fields instanceof MapFrame map
-                ? map.pairs().stream().flatMap(pair -> List.of(pair.key(), pair.value()).stream()).toList() : fields.items();
-        for (int i = 0; i + 1 < words.size(); i += 2) {
-            if (words.get(i).text().equals(measure.field)) {
-                return Math.max(0, Long.parseLong(words.get(i + 1).text()));
-            }
+        Frame value = Replies.map(fields).get(measure.field);
+        if (value == null) {
+            throw new MissingStatistic(measure.field);
         }
-        throw new MissingStatistic(measure.field);
+        return Math.max(0, Long.parseLong(value.text()));
     }
 
     /** Counts keys with one query for each slot. Every server version supports this. */

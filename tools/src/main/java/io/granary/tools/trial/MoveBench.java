@@ -5,6 +5,7 @@ import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.Deadline;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine;
@@ -229,25 +231,16 @@ public final class MoveBench implements Runnable {
             Deadline deadline = Deadline.inSeconds(MOVE_SECONDS);
             while (true) {
                 LockSupport.parkNanos(POLL_NANOS);
-                Frame latest = ((Frame.Array) connection.call("CLUSTER", "GETSLOTMIGRATIONS")).items().getFirst();
-                String state = field((Frame.Array) latest, "state");
+                Map<String, String> latest = Replies.texts(connection.call("CLUSTER", "GETSLOTMIGRATIONS").items().getFirst());
+                String state = latest.getOrDefault("state", "");
                 TrialCluster.require(!state.equals("failed"), "the move has failed");
                 TrialCluster.require(!deadline.passed(), "the move does not end: " + state);
                 if (state.equals("success")) {
-                    String pauseMicros = field((Frame.Array) latest, "write_pause_usec");
+                    String pauseMicros = latest.getOrDefault("write_pause_usec", "");
                     return pauseMicros.isEmpty() ? Double.NaN : Double.parseDouble(pauseMicros) / 1000;
                 }
             }
         }
-    }
-
-    private static String field(Frame.Array job, String name) {
-        for (int i = 0; i < job.items().size(); i += 2) {
-            if (job.items().get(i).text().equals(name)) {
-                return job.items().get(i + 1).text();
-            }
-        }
-        return "";
     }
 
     private static void reshard(TrialNode from, TrialNode to) throws IOException {

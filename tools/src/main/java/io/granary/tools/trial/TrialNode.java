@@ -185,7 +185,6 @@ public final class TrialNode {
         }
     }
 
-    /** One section of INFO. */
     public InfoText info(String section) throws IOException {
         return InfoText.parse(ask("INFO", section));
     }

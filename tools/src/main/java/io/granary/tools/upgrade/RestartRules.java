@@ -1,7 +1,7 @@
 package io.granary.tools.upgrade;
 
-import io.granary.resp.Frame;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Links;
@@ -43,13 +43,7 @@ final class RestartRules {
 
     private static long deleted(NodeReport node, Links links) throws IOException {
         try {
-            List<Frame> status = links.call(node, "UNDO", "STATUS").items();
-            for (int i = 0; i + 1 < status.size(); i += 2) {
-                if (status.get(i).text().equals("deleted")) {
-                    return Long.parseLong(status.get(i + 1).text());
-                }
-            }
-            return 0;
+            return Long.parseLong(Replies.texts(links.call(node, "UNDO", "STATUS")).getOrDefault("deleted", "0"));
         } catch (ErrorReply _) {
             // the last release does not know the command
             return 0;
@@ -85,8 +79,7 @@ final class RestartRules {
     /** The value of a directive; empty if the server does not have the directive, or does not show it to this user. */
     private static String setting(NodeReport node, String name, Links links) throws IOException {
         try {
-            List<Frame> reply = links.call(node, "CONFIG", "GET", name).items();
-            return reply.size() < 2 ? "" : reply.getLast().text();
+            return Replies.setting(links.call(node, "CONFIG", "GET", name));
         } catch (ErrorReply _) {
             return "";
         }

@@ -76,7 +76,7 @@ public final class RollingUpgrade {
      */
     public static Instant beginning(Survey survey) throws IOException {
         long youngest = survey.answering().stream().mapToLong(RollingUpgrade::uptimeSeconds).min().orElse(ROUNDING_SECONDS);
-        pause(TimeUnit.SECONDS.toMillis(Math.max(0, ROUNDING_SECONDS - youngest)));
+        Deadline.pause(TimeUnit.SECONDS.toMillis(Math.max(0, ROUNDING_SECONDS - youngest)));
         return Instant.now().truncatedTo(ChronoUnit.SECONDS);
     }
 
@@ -170,7 +170,7 @@ public final class RollingUpgrade {
             if (deadline.passed()) {
                 throw new ClusterUnhealthy(restart.obstacle());
             }
-            pause(SURVEY_MS);
+            Deadline.pause(SURVEY_MS);
         }
     }
 
@@ -186,7 +186,7 @@ public final class RollingUpgrade {
             if (deadline.passed()) {
                 throw new ClusterUnhealthy(problem.get());
             }
-            pause(SURVEY_MS);
+            Deadline.pause(SURVEY_MS);
         }
     }
 
@@ -216,15 +216,6 @@ public final class RollingUpgrade {
                 throw new ClusterUnhealthy("after their restart, " + first.address() + " runs " + first.version() + ", but " + node.address()
                         + " runs " + node.version() + ". Install the new version where it is missing, and restart this node");
             }
-        }
-    }
-
-    private static void pause(long ms) throws IOException {
-        try {
-            Thread.sleep(ms);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
         }
     }
 }

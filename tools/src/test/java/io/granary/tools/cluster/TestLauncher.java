@@ -13,6 +13,9 @@ import java.nio.file.attribute.PosixFilePermissions;
  */
 public final class TestLauncher {
 
+    /** Nodes that live for seconds compile less: only with the first compiler, and after 128 calls as by default instead of 32. */
+    public static final String SHORT_LIFE = "-XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=7";
+
     private TestLauncher() {}
 
     /** Writes the script into a folder. */
@@ -36,9 +39,9 @@ public final class TestLauncher {
     private static String scriptFor(String distribution) {
         return """
                 #!/bin/sh
-                export JAVA25_HOME='%s' JAVA_OPTS='-XX:TieredStopAtLevel=1 -Xmx128m'
+                export JAVA25_HOME='%s' JAVA_OPTS='%s -Xmx128m'
                 exec '%s/bin/granary-server' "$@"
-                """.formatted(System.getProperty("java.home"), distribution);
+                """.formatted(System.getProperty("java.home"), SHORT_LIFE, distribution);
     }
 
     private static Path write(Path launcher, String script) throws IOException {

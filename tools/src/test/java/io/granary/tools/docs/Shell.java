@@ -1,5 +1,6 @@
 package io.granary.tools.docs;
 
+import io.granary.tools.cluster.TestLauncher;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -90,7 +91,7 @@ final class Shell implements AutoCloseable {
             Map<String, String> environment = builder.environment();
             environment.put("PATH", remote + File.pathSeparator + programs + File.pathSeparator + environment.get("PATH"));
             environment.put("JAVA25_HOME", System.getProperty("java.home"));
-            environment.put("JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+            environment.put("JAVA_OPTS", TestLauncher.SHORT_LIFE);
             environment.remove("JAVA_TOOL_OPTIONS");
             environment.putAll(exported);
             Process process = builder.start();

@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.granary.node.Node;
+import io.granary.node.Surroundings;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.process.Shutdown;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.log.NodeLog;
-import io.granary.node.system.Clock;
 import io.granary.slots.transcript.Connection;
 import io.granary.tools.dashboard.PageClient;
 import java.io.IOException;
@@ -53,7 +53,7 @@ class ServerWithoutClusterTest {
         List<String> words = new ArrayList<>(List.of("--port", Integer.toString(at), "--bind", "127.0.0.1", "--dir", data.toString(),
                 "--io-threads", "1", "--save", "", "--repl-diskless-sync-delay", "0"));
         words.addAll(List.of(directives));
-        Node node = new Node(Configuration.of(words.toArray(String[]::new)), NodeLog.silent(), Clock.SYSTEM, new Shutdown());
+        Node node = new Node(Configuration.of(words.toArray(String[]::new)), NodeLog.silent(), Surroundings.MACHINE, new Shutdown());
         nodes.add(node);
         node.start();
     }

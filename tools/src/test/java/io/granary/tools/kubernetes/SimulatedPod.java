@@ -14,6 +14,7 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Deadline;
+import io.granary.tools.cluster.TestLauncher;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.net.HttpURLConnection;
@@ -84,7 +85,7 @@ final class SimulatedPod {
                 .redirectErrorStream(true).redirectOutput(Redirect.appendTo(log().toFile()));
         environment.put("PATH", surroundings.image().bin() + ":" + System.getenv("PATH"));
         environment.put("JAVA25_HOME", System.getProperty("java.home"));
-        environment.put("JAVA_OPTS", "-Djdk.net.hosts.file=" + surroundings.network().hosts());
+        environment.put("JAVA_OPTS", TestLauncher.SHORT_LIFE + " -Djdk.net.hosts.file=" + surroundings.network().hosts());
         builder.environment().clear();
         builder.environment().putAll(environment);
         process = builder.start();

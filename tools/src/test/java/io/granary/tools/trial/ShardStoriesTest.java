@@ -104,25 +104,25 @@ class ShardStoriesTest extends ThreeShards {
     @Test
     @Order(5)
     void aPrimaryThatComesBackWithoutItsDataYieldsToItsReplica() throws IOException {
-        assertThat(Restarts.forgetful(cluster, KEYS)).isEqualTo(KEYS);
+        assertThat(Crashes.forgetful(cluster, KEYS)).isEqualTo(KEYS);
     }
 
     @Test
     @Order(6)
     void aPrimaryThatComesBackWithAnOldFileYieldsToItsReplica() throws IOException {
-        assertThat(Restarts.outdated(cluster, KEYS)).isEqualTo(KEYS);
+        assertThat(Crashes.outdated(cluster, KEYS)).isEqualTo(KEYS);
     }
 
     @Test
     @Order(7)
     void allNodesAreRestartedWithTheirFiles() throws IOException {
-        assertThat(Restarts.everything(cluster, KEYS)).isZero();
+        assertThat(Crashes.everything(cluster, KEYS)).isZero();
     }
 
     @Test
     @Order(8)
     void allNodesCrashAndComeBackWithTheirFiles() throws IOException {
-        assertThat(Restarts.powerFailure(cluster, KEYS)).isZero();
+        assertThat(Crashes.powerFailure(cluster, KEYS)).isZero();
     }
 
     @ParameterizedTest
@@ -145,8 +145,8 @@ class ShardStoriesTest extends ThreeShards {
         TrialNode stranger = cluster.replicaOf(former);
         TrialNode partner = cluster.replicaOf(primary);
         String tag = TrialCluster.tagOf(primary);
-        Restarts.write(primary, tag, KEYS);
-        Restarts.write(former, TrialCluster.tagOf(former), KEYS + (int) offset(primary) / LEAST_WRITE_BYTES);
+        Crashes.write(primary, tag, KEYS);
+        Crashes.write(former, TrialCluster.tagOf(former), KEYS + (int) offset(primary) / LEAST_WRITE_BYTES);
         assertThat(offset(stranger)).isGreaterThan(offset(primary));
         primary.ask("CONFIG", "SET", "repl-diskless-sync-delay", 2);
         try {
@@ -159,7 +159,7 @@ class ShardStoriesTest extends ThreeShards {
         }
         assertThat(partner.ask("CLUSTER", "REPLICATE", former.ask("CLUSTER", "MYID"))).isEqualTo("OK");
         cluster.awaitSettled();
-        assertThat(Restarts.count(cluster.ownerOf(primary), tag, KEYS)).isEqualTo(KEYS);
+        assertThat(Crashes.count(cluster.ownerOf(primary), tag, KEYS)).isEqualTo(KEYS);
     }
 
     private static long offset(TrialNode node) throws IOException {

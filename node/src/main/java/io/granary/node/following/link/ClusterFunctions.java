@@ -9,9 +9,10 @@ import io.granary.resp.RequestEncoder;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
-/** Gives the functions of the source to each primary of this cluster. A repetition does no harm. */
-final class ClusterFunctions implements Functions {
+/** Gives the functions of the source, which belong to no slot, to each primary of this cluster. A repetition does no harm. */
+final class ClusterFunctions {
 
     private static final byte[] REPLACE = "REPLACE".getBytes(StandardCharsets.US_ASCII);
 
@@ -21,17 +22,15 @@ final class ClusterFunctions implements Functions {
         this.services = services;
     }
 
-    @Override
-    public void load(NativeBytes code) throws IOException {
+    /** Loads a library from the snapshot. */
+    void load(NativeBytes code) throws IOException {
         send(RequestEncoder.encode(word("FUNCTION"), word("LOAD"), REPLACE, code.toArray()));
     }
 
-    @Override
-    public void repeat(Request request) throws IOException {
+    /** Repeats a change of the functions: a FUNCTION LOAD, DELETE, FLUSH or RESTORE. */
+    void repeat(Request request) throws IOException {
         byte[][] words = new byte[request.count()][];
-        for (int i = 0; i < words.length; i++) {
-            words[i] = request.toBytes(i);
-        }
+        Arrays.setAll(words, request::toBytes);
         boolean adds = request.is(1, "LOAD") || request.is(1, "RESTORE") && words.length == 3;
         send(adds ? replacing(request, words) : RequestEncoder.encode(words));
     }

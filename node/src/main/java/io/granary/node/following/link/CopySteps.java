@@ -26,7 +26,7 @@ final class CopySteps {
     private final SlotSet slots;
     private final @Nullable MovedSlots moved;
     private final LeftOut leftOut;
-    private final Functions functions;
+    private final ClusterFunctions functions;
     private final LinkServices services;
     private final Supplier<Owners> connections;
     private final Signal news;
@@ -38,8 +38,6 @@ final class CopySteps {
     private String logged = "";
 
     /**
-     * Creates the steps.
-     *
      * @param terms the number of the copy of each slot; 0 if the copy does not have the slot at its beginning
      * @param last the position of the last step of a slot, as far as it is known; 0 otherwise
      * @param moved brings the slots that move to the source; null if the source is no cluster
@@ -48,8 +46,8 @@ final class CopySteps {
      * @param confirmed gets each place up to which the owners have everything
      */
     CopySteps(
-            Copy copy, Target target, long[] terms, long[] last, @Nullable MovedSlots moved, LeftOut leftOut, Functions functions, LinkServices services,
-            Supplier<Owners> connections, Signal news, Consumer<Checkpoint> confirmed) {
+            Copy copy, Target target, long[] terms, long[] last, @Nullable MovedSlots moved, LeftOut leftOut, ClusterFunctions functions,
+            LinkServices services, Supplier<Owners> connections, Signal news, Consumer<Checkpoint> confirmed) {
         this.copy = copy;
         results = new Results(copy.term());
         this.target = target;
@@ -140,7 +138,7 @@ final class CopySteps {
             for (int slot : progress.slots().toArray()) {
                 owners.of(slot).clear(slot, progress.term(slot));
             }
-            place = new Place(Stage.SNAPSHOT, 0, 0, 0, from.offset());
+            place = new Place(Stage.SNAPSHOT, 0, 0, from.offset());
             confirm(place, owners);
         }
         if (place.stage() == Stage.SNAPSHOT) {

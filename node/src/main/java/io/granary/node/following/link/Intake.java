@@ -58,8 +58,6 @@ final class Intake implements AutoCloseable {
     private volatile boolean looks;
 
     /**
-     * Creates the intake.
-     *
      * @param folder where the copies are
      * @param known the copy to continue; null for a new one
      * @param lag learns where the log of the source ends

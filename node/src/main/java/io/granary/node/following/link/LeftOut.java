@@ -31,7 +31,6 @@ final class LeftOut {
         return has(types, name.toLowerCase(Locale.ROOT));
     }
 
-    /** Whether the command of a request is left out. */
     boolean hasCommand(Request request) {
         return !commands.isEmpty() && has(commands, request.toText(0, NAME_CHARS_MAX).toLowerCase(Locale.ROOT));
     }

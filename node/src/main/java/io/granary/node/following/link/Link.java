@@ -76,8 +76,6 @@ final class Link implements AutoCloseable {
     private long storedNanos;
 
     /**
-     * Creates the link.
-     *
      * @param shardName the name of the link to a shard of a cluster; empty for a source without cluster mode
      * @param isNew whether a stored state is out of date
      * @param terms those of all links
@@ -368,10 +366,6 @@ final class Link implements AutoCloseable {
     private SlotSet slots() {
         SlotSet kept = keptSlots;
         return kept == null ? shard.slots() : kept;
-    }
-
-    FollowPlan plan() {
-        return plan;
     }
 
     SourceShard shard() {

@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -100,14 +101,9 @@ public final class LinkReports {
                 .toString();
     }
 
-    /** Another way to answer a client: at once, or when the runner has answered. */
-    private interface Answer {
-        void write(ReplyWriter reply);
-    }
-
-    private void answer(NodeCall call, @Nullable NodeView runner, List<String> words, Answer own) {
+    private void answer(NodeCall call, @Nullable NodeView runner, List<String> words, Consumer<ReplyWriter> own) {
         if (runner == null) {
-            own.write(call.reply());
+            own.accept(call.reply());
         } else {
             ask(call, runner, ANSWER_MS, words);
         }

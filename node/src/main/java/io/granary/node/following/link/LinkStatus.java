@@ -27,7 +27,6 @@ record LinkStatus(
 
     private static final long UNKNOWN = -1;
 
-    /** What a link does. */
     enum Phase {
         /** The runner does not know yet how far an earlier one has come. */
         CONNECTING,

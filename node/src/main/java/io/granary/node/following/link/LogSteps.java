@@ -25,6 +25,7 @@ import java.util.Set;
 final class LogSteps implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 1 << 20;
+    private static final int SHOWN_CHARS = 64;
     private static final int STEP_BYTES = 64 * 1024;
     private static final int BUFFER_BYTES_MAX = Integer.MAX_VALUE - 8;
     static final RequestLimits LIMITS = new RequestLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, 64 * 1024, Long.MAX_VALUE, true);
@@ -36,7 +37,7 @@ final class LogSteps implements AutoCloseable {
     private final CommandTable<NodeCall> table;
     private final Target target;
     private final LeftOut leftOut;
-    private final Functions functions;
+    private final ClusterFunctions functions;
     private final Owners owners;
     private final Progress progress;
     private final SlotParts parts = new SlotParts();
@@ -67,7 +68,7 @@ final class LogSteps implements AutoCloseable {
 
     /** @param results those of the commands over several slots */
     LogSteps(
-            Place from, Target target, LeftOut leftOut, Functions functions, Owners owners, Progress progress, Results results,
+            Place from, Target target, LeftOut leftOut, ClusterFunctions functions, Owners owners, Progress progress, Results results,
             LinkServices services) {
         table = services.table();
         clock = services.clock();
@@ -166,7 +167,8 @@ final class LogSteps implements AutoCloseable {
             plain = false;
         } else if (command == null || !command.accepts(request.count())) {
             if (!leftOut.hasCommand(request)) {
-                throw new UnknownRequest(request);
+                throw new IOException("the source uses the command '" + request.toText(0, SHOWN_CHARS)
+                        + "', which this version does not have with these arguments");
             }
             plain = false;
         } else if (open) {

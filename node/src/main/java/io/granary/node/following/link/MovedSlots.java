@@ -6,7 +6,6 @@ import io.granary.node.following.link.SourceSlots.Question;
 import io.granary.node.following.link.SourceSlots.Value;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.slots.SlotSet;
-import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -183,16 +182,9 @@ final class MovedSlots implements AutoCloseable {
             if (module != null && leftOut.hasType(module)) {
                 continue;
             }
-            boolean expires = value.expiryMs() >= 0;
-            NativeBytes out = parts.request(slot, value.database());
-            Requests.begin(out, "RESTORE", expires ? 6 : 5);
-            Requests.argument(out, value.key());
-            Requests.argument(out, expires ? Math.max(1, value.expiryMs()) : 0);
-            Requests.argument(out, value.payload());
-            Requests.argument(out, "REPLACE");
-            if (expires) {
-                Requests.argument(out, "ABSTTL");
-            }
+            Requests.restore(
+                    parts.request(slot, value.database()), MemorySegment.ofArray(value.key()), MemorySegment.ofArray(value.payload()),
+                    value.expiryMs(), 0);
         }
         parts.send(1, owners, progress);
     }

@@ -5,11 +5,10 @@ package io.granary.node.following.link;
  *
  * @param stage which part of the copy comes next
  * @param batches the batches of the snapshot before this point
- * @param fileBytes where the rest of the snapshot begins in its file
  * @param database the database that the source has selected
  * @param offset the offset of the source before this point
  */
-record Place(Stage stage, long batches, long fileBytes, int database, long offset) {
+record Place(Stage stage, long batches, int database, long offset) {
 
     /** The parts of a copy. */
     enum Stage {
@@ -30,11 +29,10 @@ record Place(Stage stage, long batches, long fileBytes, int database, long offse
 
     /** The beginning of a copy. */
     static Place first(long offset) {
-        return new Place(Stage.CLEAR, 0, 0, 0, offset);
+        return new Place(Stage.CLEAR, 0, 0, offset);
     }
 
-    /** A point in the log. */
     static Place inLog(long offset, int database) {
-        return new Place(Stage.LOG, 0, 0, database, offset);
+        return new Place(Stage.LOG, 0, database, offset);
     }
 }

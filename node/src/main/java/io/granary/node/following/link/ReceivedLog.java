@@ -147,11 +147,6 @@ final class ReceivedLog implements AutoCloseable {
         Files.deleteIfExists(part.file());
     }
 
-    /** The bytes on the disk. From any thread. */
-    synchronized long bytes() {
-        return end - start();
-    }
-
     /** Closes the files. The next run of this node may need them. */
     synchronized void leave() throws IOException {
         closed = true;

@@ -108,18 +108,13 @@ final class ReceivedSnapshot implements AutoCloseable {
 
     // ---- the thread that reads
 
-    /** Reads the snapshot from a position on. */
-    ReadableByteChannel from(long position) {
-        return new Reading(position);
+    ReadableByteChannel reading() {
+        return new Reading();
     }
 
     private final class Reading implements ReadableByteChannel {
 
         private long position;
-
-        Reading(long position) {
-            this.position = position;
-        }
 
         @Override
         public int read(ByteBuffer into) throws IOException {

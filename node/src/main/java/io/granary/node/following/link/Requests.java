@@ -38,6 +38,26 @@ final class Requests {
         argument(out, Long.toString(number));
     }
 
+    /**
+     * A RESTORE that replaces the value of a key.
+     *
+     * @param payload as DUMP gives it
+     * @param expiryMs since 1970; negative without an expiry
+     * @param more the number of words that the caller adds
+     */
+    static void restore(NativeBytes out, MemorySegment key, MemorySegment payload, long expiryMs, int more) {
+        boolean expires = expiryMs >= 0;
+        begin(out, "RESTORE", (expires ? 6 : 5) + more);
+        argument(out, key, 0, key.byteSize());
+        // a time of 0 would stand for no expiry
+        argument(out, expires ? Math.max(1, expiryMs) : 0);
+        argument(out, payload, 0, payload.byteSize());
+        argument(out, "REPLACE");
+        if (expires) {
+            argument(out, "ABSTTL");
+        }
+    }
+
     private static void append(NativeBytes out, byte[] bytes) {
         out.append(MemorySegment.ofArray(bytes), 0, bytes.length);
     }

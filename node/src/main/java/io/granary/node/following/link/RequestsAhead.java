@@ -40,7 +40,6 @@ final class RequestsAhead {
     /** A request that changes keys, and the position of its step. */
     record Ahead(int from, long position, int database, Kind kind) {}
 
-    /** A key of a database. */
     record Key(int database, ByteBuffer name) {}
 
     private final CommandTable<NodeCall> table;

@@ -3,7 +3,6 @@ package io.granary.node.following.link;
 import io.granary.node.following.ReservedNames;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
-import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -72,7 +71,7 @@ final class Results {
         }
         NativeBytes out = parts.request(Target.CLUSTER_HOME, 0);
         Requests.begin(out, "HSETNX", 4);
-        Requests.argument(out, MemorySegment.ofArray(key), 0, key.length);
+        Requests.argument(out, key);
         Requests.argument(out, prefix + position);
         Requests.argument(out, result.segment(), 0, result.length());
         stored.add(position);
@@ -82,7 +81,7 @@ final class Results {
     private void drop(String field, SlotParts parts) {
         NativeBytes out = parts.request(Target.CLUSTER_HOME, 0);
         Requests.begin(out, "HDEL", 3);
-        Requests.argument(out, MemorySegment.ofArray(key), 0, key.length);
+        Requests.argument(out, key);
         Requests.argument(out, field);
     }
 }

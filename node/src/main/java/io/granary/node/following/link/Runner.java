@@ -48,8 +48,6 @@ public final class Runner implements AutoCloseable {
     private boolean filesLeft = true;
 
     /**
-     * Creates the runner.
-     *
      * @param folder for files that this node can lose
      * @param end ends the plan at all nodes, so that clients may write there
      */

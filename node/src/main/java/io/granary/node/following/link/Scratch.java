@@ -184,7 +184,6 @@ final class Scratch implements AutoCloseable {
         return elements.items().stream().map(element -> ((Frame.Bulk) element).bytes()).toList();
     }
 
-    /** Whether a key exists. */
     boolean has(int database, byte[] key) {
         return keyspace.store(database, 0).find(key) != SlotStore.NONE;
     }
@@ -204,7 +203,7 @@ final class Scratch implements AutoCloseable {
             } else if (each == database && existed) {
                 select(each, out);
                 Requests.begin(out, "DEL", 2);
-                Requests.argument(out, MemorySegment.ofArray(key), 0, key.length);
+                Requests.argument(out, key);
             }
         }
     }
@@ -216,18 +215,9 @@ final class Scratch implements AutoCloseable {
     }
 
     private static void restore(SlotStore store, long record, byte[] key, NativeBytes out) {
-        long expiryMs = store.expiry(record);
-        boolean expires = expiryMs != SlotCall.NO_EXPIRY;
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment payload = ValuePayload.of(store, record, false, arena);
-            Requests.begin(out, "RESTORE", expires ? 6 : 5);
-            Requests.argument(out, MemorySegment.ofArray(key), 0, key.length);
-            Requests.argument(out, expires ? Math.max(1, expiryMs) : 0);
-            Requests.argument(out, payload, 0, payload.byteSize());
-            Requests.argument(out, "REPLACE");
-            if (expires) {
-                Requests.argument(out, "ABSTTL");
-            }
+            Requests.restore(
+                    out, MemorySegment.ofArray(key), ValuePayload.of(store, record, false, arena), store.expiry(record), 0);
         }
     }
 

@@ -27,10 +27,6 @@ final class SlotParts implements AutoCloseable {
 
     private final TreeMap<Integer, Part> parts = new TreeMap<>();
 
-    boolean isEmpty() {
-        return parts.isEmpty();
-    }
-
     /** Adds a request as it is. */
     void add(int slot, int database, MemorySegment bytes, long from, long length) {
         Part part = part(slot, database);
@@ -55,7 +51,6 @@ final class SlotParts implements AutoCloseable {
         part.count++;
         return part.requests;
     }
-
 
     /** Sends a step to each slot that the link has, and forgets the requests. */
     void send(long position, Owners owners, Progress progress) throws IOException {

@@ -27,7 +27,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     /** The batches depend on these slots, also when the link has lost some of them. */
     private final SlotSet slots;
     private final LeftOut leftOut;
-    private final Functions functions;
+    private final ClusterFunctions functions;
     private final Owners owners;
     private final Progress progress;
     private final BooleanSupplier closed;
@@ -42,12 +42,12 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     private @Nullable String missingType;
 
     /**
-     * Creates the steps.
-     *
      * @param from the place from which the copy continues
      * @param slots those that the copy had at its beginning
      */
-    SnapshotSteps(Place from, Target target, SlotSet slots, LeftOut leftOut, Functions functions, Owners owners, Progress progress, BooleanSupplier closed) {
+    SnapshotSteps(
+            Place from, Target target, SlotSet slots, LeftOut leftOut, ClusterFunctions functions, Owners owners, Progress progress,
+            BooleanSupplier closed) {
         this.target = target;
         this.slots = slots;
         this.leftOut = leftOut;
@@ -66,7 +66,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
      */
     Place run(ReceivedSnapshot snapshot) throws IOException, CopyFailure {
         long length = snapshot.expected() > 0 ? snapshot.expected() : RdbReader.UNKNOWN_LENGTH;
-        try (RdbReader reader = new RdbReader(snapshot.from(0), length, true, _ -> true)) {
+        try (RdbReader reader = new RdbReader(snapshot.reading(), length, true, _ -> true)) {
             reader.read(this);
         } catch (RdbException unreadable) {
             if (closed.getAsBoolean()) {
@@ -99,20 +99,11 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
 
     private void restore(RdbEntry entry) throws IOException {
         NativeBytes key = entry.key();
-        boolean expires = entry.expiryMs() != RdbEntry.NONE;
         boolean used = entry.idleSeconds() != RdbEntry.NONE;
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment payload = payload(entry.value(), arena);
             NativeBytes out = batch.request(target.slotOf(key));
-            Requests.begin(out, "RESTORE", 5 + (expires ? 1 : 0) + (used ? 2 : 0));
-            Requests.argument(out, key.segment(), 0, key.length());
-            // a time of 0 would stand for no expiry
-            Requests.argument(out, expires ? Math.max(1, entry.expiryMs()) : 0);
-            Requests.argument(out, payload, 0, payload.byteSize());
-            Requests.argument(out, "REPLACE");
-            if (expires) {
-                Requests.argument(out, "ABSTTL");
-            }
+            Requests.restore(out, key.segment().asSlice(0, key.length()), payload, entry.expiryMs(), used ? 2 : 0);
             if (used) {
                 Requests.argument(out, "IDLETIME");
                 Requests.argument(out, entry.idleSeconds());
@@ -144,7 +135,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
         batches++;
         if (batches > done) {
             batch.send(database, batches, owners, progress);
-            progress.at(new Place(Place.Stage.SNAPSHOT, batches, 0, 0, offset), owners, false);
+            progress.at(new Place(Place.Stage.SNAPSHOT, batches, 0, offset), owners, false);
         } else {
             batch.forget();
         }

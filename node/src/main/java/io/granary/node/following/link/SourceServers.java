@@ -106,7 +106,7 @@ final class SourceServers {
                 continue;
             }
             try {
-                Map<String, String> facts = ask(server);
+                Map<String, String> facts = ask(server, "replication");
                 Server primary = Server.of(facts.get("master_host"), facts.get("master_port"));
                 if (!"master".equals(facts.get("role"))) {
                     reasons.add(server + " is a replica");
@@ -128,7 +128,7 @@ final class SourceServers {
     long look() {
         Server primary = present();
         try {
-            Map<String, String> facts = ask(primary);
+            Map<String, String> facts = ask(primary, "replication");
             if ("master".equals(facts.get("role"))) {
                 remember(primary, facts);
                 return Long.parseLong(facts.getOrDefault("master_repl_offset", "-1"));
@@ -147,10 +147,6 @@ final class SourceServers {
         } catch (IOException _) {
             return -1;
         }
-    }
-
-    private Map<String, String> ask(Server server) throws IOException {
-        return ask(server, "replication");
     }
 
     private Map<String, String> ask(Server server, String section) throws IOException {

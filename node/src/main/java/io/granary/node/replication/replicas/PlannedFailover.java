@@ -48,7 +48,6 @@ public final class PlannedFailover {
     /** The number of the current attempt. */
     private long attempt;
 
-    /** The stages of a failover. */
     public enum Stage {
         /** There is no failover. */
         NONE("no-failover"),

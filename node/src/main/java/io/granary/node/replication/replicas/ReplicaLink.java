@@ -40,7 +40,6 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         }
     };
 
-    /** The phases of a replica. */
     public enum Phase {
         /** The replica waits for the start of a snapshot or for its complete file, or receives a snapshot while it is made. */
         WAITING("wait_bgsave"),

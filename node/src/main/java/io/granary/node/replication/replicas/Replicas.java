@@ -143,7 +143,6 @@ public final class Replicas {
         return good.matter();
     }
 
-    /** The feature levels of the replicas. */
     ReplicaLevels levels() {
         return levels;
     }

@@ -47,7 +47,7 @@ class AcknowledgementsTest {
 
     private final List<Replica> replicas = new ArrayList<>();
     private final ReplicationLog log = new ReplicationLog(
-            () -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of("1".repeat(40)));
+            () -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of("1".repeat(40)), false);
     private final StreamRequests requests = new StreamRequests(log, () -> { });
     private final Acknowledgements acknowledgements = new Acknowledgements(
             () -> replicas.toArray(ReplicaProgress[]::new), () -> 100, requests, () -> { }, new Looks());

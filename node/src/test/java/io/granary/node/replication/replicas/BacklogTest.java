@@ -27,7 +27,7 @@ class BacklogTest {
     private final Keyspace keyspace =
             new Keyspace(NativeMemory.reserve(1 << 28, MemoryOptions.TEST), new KeyHash(1, 2), 4, false, 1);
     private final ReplicationLog history = new ReplicationLog(
-            () -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of("1".repeat(40)));
+            () -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of("1".repeat(40)), false);
     private long seconds;
     private final Clock clock = new Clock() {
         @Override

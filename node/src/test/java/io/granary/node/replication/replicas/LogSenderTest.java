@@ -19,7 +19,7 @@ class LogSenderTest {
     private static final String GETACK = TestReplica.request("REPLCONF", "GETACK", "*");
 
     private final ReplicationLog log = new ReplicationLog(
-            () -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of("1".repeat(40)));
+            () -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of("1".repeat(40)), false);
     private final StreamRequests requests = new StreamRequests(log, this::wake);
     private final Acknowledgements acknowledgements = new Acknowledgements(
             () -> new ReplicaProgress[0], log::offset, requests, this::wake, Clock.SYSTEM);

@@ -18,7 +18,7 @@ class QuorumQuestionsTest {
     private static final String ID = "1".repeat(40);
     private static final byte[] WRITE = "*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII);
 
-    private final ReplicationLog log = new ReplicationLog(() -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of(ID));
+    private final ReplicationLog log = new ReplicationLog(() -> UnpooledByteBufAllocator.DEFAULT, () -> 0, ReplicationIds.of(ID), false);
     private final StreamRequests requests = new StreamRequests(log, () -> { });
     private long nanos;
     private int asked;

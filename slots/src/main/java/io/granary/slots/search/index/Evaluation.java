@@ -97,23 +97,18 @@ final class Evaluation {
                 DocumentSet possible = all(parts.stream().filter(part -> !hasRange(part)).toList(), within);
                 parts.forEach(part -> addRanges(part, possible));
             }
-            case Query.Or(List<Query> parts) -> parts.forEach(part -> addRanges(part, within));
-            case Query.Not(Query part) -> addRanges(part, within);
-            case Query.Weighted(Query part, double _) -> addRanges(part, within);
-            default -> {
+            case Query.Optional _ -> {
                 // measures no vectors
             }
+            default -> query.parts().forEach(part -> addRanges(part, within));
         }
     }
 
     private static boolean hasRange(Query query) {
         return switch (query) {
             case Query.VectorRange _ -> true;
-            case Query.And(List<Query> parts) -> parts.stream().anyMatch(Evaluation::hasRange);
-            case Query.Or(List<Query> parts) -> parts.stream().anyMatch(Evaluation::hasRange);
-            case Query.Not(Query part) -> hasRange(part);
-            case Query.Weighted(Query part, double _) -> hasRange(part);
-            default -> false;
+            case Query.Optional _ -> false;
+            default -> query.parts().stream().anyMatch(Evaluation::hasRange);
         };
     }
 
@@ -164,7 +159,8 @@ final class Evaluation {
             case Query.ShapeRelation(String field, String relation, String text) -> {
                 Shape shape = Shape.parse(text);
                 if (shape == null) {
-                    throw new CommandException("Invalid shape in the query: it must be a POINT or a POLYGON with at most " + Shape.POINTS_MAX + " points");
+                    throw new CommandException(
+                            "Invalid shape in the query: it must be a POINT or a POLYGON with at most " + Shape.POINTS_MAX + " points");
                 }
                 ShapeIndex shapes = index.fields().shapes(field);
                 yield shapes == null ? new DocumentSet(0) : shapes.find(Relation.valueOf(relation), shape, within);

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -123,7 +124,6 @@ final class FieldIndexes {
 
         private final Map<String, FieldValue<?>> byField = new HashMap<>();
 
-        /** The bytes of all texts. */
         long textBytes() {
             long bytes = 0;
             for (FieldValue<?> each : byField.values()) {
@@ -266,7 +266,6 @@ final class FieldIndexes {
         return false;
     }
 
-    /** The names of the VECTOR fields. */
     List<String> vectorFields() {
         return fields.keySet().stream().filter(name -> vectors(name) != null).toList();
     }
@@ -275,20 +274,20 @@ final class FieldIndexes {
 
     /** Makes a new document have the vectors that its key has in the index to replace; {@code itsDocument} is -1 if it has none there. */
     void follow(int document, FieldIndexes leader, int itsDocument) {
-        fields.forEach((name, field) -> {
-            VectorIndex vectors = leader.vectors(name);
-            if (vectors != null && field instanceof VectorIndex own) {
-                own.follow(document, vectors, itsDocument);
-            }
-        });
+        withVectorsOf(leader, (own, vectors) -> own.follow(document, vectors, itsDocument));
     }
 
     /** The other index is now replaced. */
     void lead(FieldIndexes replaced) {
+        withVectorsOf(replaced, VectorIndex::lead);
+    }
+
+    /** Passes each index of vectors, with that of the same field in another index. */
+    private void withVectorsOf(FieldIndexes other, BiConsumer<VectorIndex, VectorIndex> action) {
         fields.forEach((name, field) -> {
-            VectorIndex vectors = replaced.vectors(name);
+            VectorIndex vectors = other.vectors(name);
             if (vectors != null && field instanceof VectorIndex own) {
-                own.lead(vectors);
+                action.accept(own, vectors);
             }
         });
     }

@@ -205,7 +205,6 @@ public final class Index implements AutoCloseable {
         updates.weigh(scores);
     }
 
-    /** The key of a document. */
     public String key(int document) {
         return documents.key(document);
     }
@@ -382,7 +381,6 @@ public final class Index implements AutoCloseable {
         return fields.words();
     }
 
-    /** The indexes of the fields. */
     FieldIndexes fields() {
         return fields;
     }

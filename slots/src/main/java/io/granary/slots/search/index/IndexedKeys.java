@@ -22,7 +22,6 @@ interface IndexedKeys {
     /** Whether a key contains the definitions. */
     boolean isCatalog(MemorySegment key, long offset, int length);
 
-    /** Whether the keys lie in many slots. */
     default boolean hasManySlots() {
         return false;
     }

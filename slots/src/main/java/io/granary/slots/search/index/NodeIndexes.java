@@ -207,11 +207,6 @@ public final class NodeIndexes implements AutoCloseable {
         indexes.definitionsHaveChanged();
     }
 
-    /** The index with this name; null if there is none. */
-    public @Nullable Index find(String name) {
-        return indexes.find(name);
-    }
-
     /** Notes that clients use the indexes. */
     public void use(long nowMs) {
         indexes.all().forEach(index -> index.use(nowMs));

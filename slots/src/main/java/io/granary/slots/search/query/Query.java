@@ -10,6 +10,17 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Query {
 
+    /** The parts of which this one consists, if any. Those of a phrase are its words. {@link And} and {@link Or} override this method. */
+    default List<? extends Query> parts() {
+        return switch (this) {
+            case Not(Query part) -> List.of(part);
+            case Optional(Query part) -> List.of(part);
+            case Weighted(Query part, double _) -> List.of(part);
+            case Phrase phrase -> phrase.words();
+            default -> List.of();
+        };
+    }
+
     /** All documents: {@code *}. */
     record All() implements Query {}
 

@@ -28,12 +28,7 @@ final class DistinctCount implements Reducer {
 
     @Override
     public void add(Row row) {
-        Value value = row.get(column);
-        if (value instanceof Value.Items items) {
-            items.values().forEach(this::add);
-        } else if (value != null) {
-            add(value);
-        }
+        row.forEach(column, this::add);
     }
 
     private void add(Value value) {

@@ -20,7 +20,6 @@ public final class NodeRows {
 
     private NodeRows() {}
 
-    /** The names of the fields of a group. */
     public static List<String> names(Step.GroupBy groupBy) {
         List<String> names = new ArrayList<>(groupBy.names());
         groupBy.reductions().forEach(reduction -> names.add(reduction.name()));

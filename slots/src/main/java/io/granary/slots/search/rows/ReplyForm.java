@@ -20,7 +20,6 @@ public interface ReplyForm {
     /** Writes what stands behind the rows. */
     void end(ReplyWriter reply, long count, boolean timedOut, long nowMs);
 
-    /** Writes the warnings of a reply. */
     static void warnings(ReplyWriter reply, boolean timedOut) {
         reply.array(timedOut ? 1 : 0);
         if (timedOut) {

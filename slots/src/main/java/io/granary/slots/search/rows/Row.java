@@ -3,6 +3,7 @@ package io.granary.slots.search.rows;
 import io.granary.slots.search.expression.Fields;
 import io.granary.slots.search.expression.Value;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A row between two steps. The fields have the numbers of their {@link Columns}. */
@@ -29,6 +30,16 @@ final class Row implements Fields {
     @Override
     public @Nullable Value get(int column) {
         return values[column];
+    }
+
+    /** Visits the value of a column. Of an array, visits each value in it. */
+    void forEach(int column, Consumer<Value> visitor) {
+        Value value = values[column];
+        if (value instanceof Value.Items items) {
+            items.values().forEach(visitor);
+        } else if (value != null) {
+            visitor.accept(value);
+        }
     }
 
     void set(int column, @Nullable Value value) {

@@ -29,17 +29,12 @@ final class Statistics implements Reducer {
 
     @Override
     public void add(Row row) {
-        Value value = row.get(column);
         if (merges) {
-            merge(value);
+            merge(row.get(column));
             return;
         }
         rows++;
-        if (value instanceof Value.Items items) {
-            items.values().forEach(this::add);
-        } else if (value != null) {
-            add(value);
-        }
+        row.forEach(column, this::add);
     }
 
     private void add(Value value) {

@@ -1,6 +1,5 @@
 package io.granary.slots.search.storage;
 
-import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
 /**
@@ -20,10 +19,6 @@ public final class Column {
         this.memory = memory;
         this.entryBytes = entryBytes;
         partLog = Integer.SIZE - 1 - Integer.numberOfLeadingZeros(Math.max(1, PART_BYTES / entryBytes));
-    }
-
-    public MemorySegment segment() {
-        return memory.segment();
     }
 
     /** The address of an entry, which {@link #make} has made. */

@@ -66,7 +66,6 @@ public final class IndexMemory implements AutoCloseable {
         parts.add(part);
     }
 
-    /** Frees a part. */
     public void free(IndexMemory part) {
         parts.remove(part);
         part.close();

@@ -70,7 +70,6 @@ public final class Postings {
         return segment.get(INT, list + COUNT);
     }
 
-    /** Adds the documents of a list to a set. */
     public void addTo(DocumentSet set, long list) {
         visit(list, document -> {
             set.add(document);

@@ -18,7 +18,6 @@ public final class Scores {
         return documents;
     }
 
-    /** Whether a document has a score. */
     public boolean has(int document) {
         return documents.contains(document);
     }

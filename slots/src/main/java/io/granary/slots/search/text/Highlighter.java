@@ -37,14 +37,10 @@ public final class Highlighter {
     private void add(Query query) {
         switch (query) {
             case Query.Word word -> add(word);
-            case Query.Phrase phrase -> phrase.words().forEach(this::add);
-            case Query.And(List<Query> parts) -> parts.forEach(this::add);
-            case Query.Or(List<Query> parts) -> parts.forEach(this::add);
-            case Query.Optional(Query part) -> add(part);
-            case Query.Weighted(Query part, double _) -> add(part);
-            default -> {
+            case Query.Not _ -> {
                 // finds no words
             }
+            default -> query.parts().forEach(this::add);
         }
     }
 

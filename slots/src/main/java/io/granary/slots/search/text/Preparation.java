@@ -32,14 +32,7 @@ public final class Preparation {
         switch (query) {
             case Query.Word word -> add(word);
             case Query.Phrase phrase -> add(phrase);
-            case Query.And(List<Query> parts) -> parts.forEach(this::add);
-            case Query.Or(List<Query> parts) -> parts.forEach(this::add);
-            case Query.Not(Query part) -> add(part);
-            case Query.Optional(Query part) -> add(part);
-            case Query.Weighted(Query part, double _) -> add(part);
-            default -> {
-                // has no words
-            }
+            default -> query.parts().forEach(this::add);
         }
     }
 

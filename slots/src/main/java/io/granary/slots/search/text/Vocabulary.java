@@ -54,12 +54,10 @@ final class Vocabulary {
         return number;
     }
 
-    /** The stems of a language. */
     Stems stems(String language) {
         return stems.computeIfAbsent(language, name -> new Stems(memory, name));
     }
 
-    /** The word with this number. */
     String word(int number) {
         return words.name(number);
     }

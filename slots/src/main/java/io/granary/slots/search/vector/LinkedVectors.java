@@ -70,7 +70,6 @@ final class LinkedVectors {
         writer = Probe.of(graphForm, form.metric(), segment);
     }
 
-    /** The memory of the vectors and links. */
     IndexMemory memory() {
         return memory;
     }

@@ -99,6 +99,12 @@ public final class Element {
         memory.set(SHORT, layer, (short) count);
     }
 
+    /** Replaces all links. There must be room for them. */
+    public static void links(MemorySegment memory, long layer, int[] numbers) {
+        links(memory, layer, numbers.length);
+        MemorySegment.copy(numbers, 0, memory, INT, layer + LINKS_HEADER, numbers.length);
+    }
+
     public static int room(MemorySegment memory, long layer) {
         return memory.get(SHORT, layer + ROOM) & 0xFFFF;
     }

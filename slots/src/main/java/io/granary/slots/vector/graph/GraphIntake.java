@@ -8,6 +8,7 @@ import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.ElementTree;
 import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Adds the elements of a vector set that come from a file or another node: first the header, then the elements in the order of their
@@ -24,6 +25,10 @@ public final class GraphIntake {
     private static final int SCATTER = 0x9E3779B9;
 
     private final ElementTree tree;
+    private @Nullable GraphHeader header;
+
+    /** Whether the last record was added as an element. */
+    private boolean added;
 
     /** @param tree has opened the vector set, which may be empty */
     public GraphIntake(ElementTree tree) {
@@ -50,7 +55,9 @@ public final class GraphIntake {
         if (tree.size() == 0) {
             return GraphHeader.isValid(bytes, offset, length) && addHeader(bytes, offset, length);
         }
-        GraphHeader header = new GraphHeader(tree);
+        if (header == null) {
+            header = new GraphHeader(tree);
+        }
         if (length >= Integer.BYTES && bytes.get(INT, offset) == IDS) {
             toNumbers(header, bytes, offset + Integer.BYTES, (length - Integer.BYTES) / Integer.BYTES);
             return true;
@@ -72,10 +79,14 @@ public final class GraphIntake {
     private boolean addElement(GraphHeader header, MemorySegment bytes, long offset, int length) {
         long name = offset + bytes.get(INT, offset);
         int nameLength = bytes.get(INT, name);
-        if (tree.names().find(bytes, name + Integer.BYTES, nameLength) >= 0) {
+        int found = added ? tree.names().findBesideAdded(bytes, name + Integer.BYTES, nameLength)
+                : tree.names().find(bytes, name + Integer.BYTES, nameLength);
+        added = false;
+        if (found >= 0) {
             return true;
         }
         int number = tree.add(bytes, offset, length);
+        added = true;
         int layer = bytes.get(BYTE, offset + Element.LAYER);
         if (header.entry() == 0 || layer > header.top()) {
             header.entry(number, layer);
@@ -129,10 +140,12 @@ public final class GraphIntake {
                 long element = tree.own(number);
                 for (int layer = 0; layer <= Element.layer(memory, element); layer++) {
                     long at = links.at(element, layer);
-                    for (int i = Element.links(memory, at) - 1; i >= 0; i--) {
-                        int id = Element.linked(memory, at, i);
-                        Element.linked(memory, at, i, numbers.get(INT, place(numbers, places, ids, offset, id)));
+                    int[] linked = new int[Element.links(memory, at)];
+                    Element.linked(memory, at, linked, linked.length);
+                    for (int i = 0; i < linked.length; i++) {
+                        linked[i] = numbers.get(INT, place(numbers, places, ids, offset, linked[i]));
                     }
+                    Element.links(memory, at, linked);
                 }
             }
         }

@@ -110,14 +110,14 @@ class IndexesTest {
         write(0, keys);
         assertThat(ask("*").items()).hasSize(1001);
         long limit = server.keyspace().usedMemory();
-        Eviction eviction = new Eviction(server.keyspace());
+        Eviction eviction = new Eviction(server.keyspace(), () -> true, () -> false);
         eviction.configure(EvictionPolicy.ALLKEYS_LRU, 5, 1);
         Random random = new Random(1);
         long least = keys;
         for (int i = keys; i < 4 * keys; i += 100) {
             server.advance(1000);
             write(i, i + 100);
-            assertThat(eviction.makeRoom(limit, NOW_MS + (i - keys) * 10L, random, (_, _) -> { })).isTrue();
+            assertThat(eviction.makeRoom(limit, NOW_MS + (i - keys) * 10L, random, () -> false, (_, _) -> { })).isTrue();
             least = Math.min(least, server.keyspace().size(0));
             while (indexes(NOW_MS + (i - keys) * 10L).catchUp()) {
                 // a node does this in idle time

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** The reference of all directives, written from their table. */
-public final class ConfigurationReference {
+final class ConfigurationReference {
     private static final String INTRODUCTION = """
             # Configuration
 
@@ -38,7 +38,7 @@ public final class ConfigurationReference {
     private ConfigurationReference() { }
 
     /** The whole page, in Markdown. */
-    public static String markdown() {
+    static String markdown() {
         StringBuilder page = new StringBuilder(INTRODUCTION);
         List<Directive> ineffective = new ArrayList<>();
         for (Directives.Part part : Directives.parts()) {
