@@ -93,6 +93,8 @@
     <granary.test.forks>3</granary.test.forks>
     <!-- Most code of a test runs for a moment. The second compiler would take longer to compile it than it saves. -->
     <granary.test.compiler>-XX:TieredStopAtLevel=1</granary.test.compiler>
+    <!-- For long calculations: the second compiler, for code that runs 20 times as often as it would usually wait for. -->
+    <granary.test.late-compiler>-XX:Tier4InvocationThreshold=100000 -XX:Tier4MinInvocationThreshold=20000 -XX:Tier4CompileThreshold=300000 -XX:Tier4BackEdgeThreshold=800000</granary.test.late-compiler>
     <groups/>
     <excludedGroups>soak,docker,distribution,optimized</excludedGroups>
   </properties>
@@ -727,6 +729,7 @@
         <granary.test.heap>6g</granary.test.heap>
         <granary.test.forks>1</granary.test.forks>
         <granary.test.compiler>-XX:+TieredCompilation</granary.test.compiler>
+        <granary.test.late-compiler>-XX:+TieredCompilation</granary.test.late-compiler>
         <groups>soak</groups>
         <excludedGroups>docker</excludedGroups>
       </properties>

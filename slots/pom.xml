@@ -14,7 +14,7 @@
 
   <properties>
     <!-- Random trials of large collections run for long enough to be optimized. -->
-    <granary.test.compiler>-XX:+TieredCompilation</granary.test.compiler>
+    <granary.test.compiler>${granary.test.late-compiler}</granary.test.compiler>
   </properties>
 
   <dependencies>
