@@ -117,7 +117,10 @@ public final class ReplicaExpiries {
      */
     private boolean awaits(Name name, long nowMs) {
         SlotStore store = keyspace.storeIfPresent(name.database(), name.slot());
-        long record = store == null || !remembers(name) ? SlotStore.NONE : store.find(name.key());
+        if (store == null || !remembers(name)) {
+            return false;
+        }
+        long record = store.find(name.key());
         if (record == SlotStore.NONE || store.expiry(record) < 0) {
             return false;
         }

@@ -2,7 +2,7 @@ package io.granary.node.config;
 
 /** A text: a name, a path, a secret, or a value with a structure of its own. */
 public final class TextSetting extends Setting {
-    private volatile String value;
+    private volatile String value = "";
 
     TextSetting(Directive directive) {
         super(directive);

@@ -78,7 +78,7 @@ public final class ServerProcess {
 
     private void report(ConfigFileException refused, PrintStream logged) {
         if (refused.unreadable()) {
-            NodeLog.open(Configuration.initial(), logged).warning(refused.getMessage());
+            NodeLog.open(Configuration.initial(), logged).warning(String.valueOf(refused.getMessage()));
         } else {
             err.print(refused.report(Version.REDIS));
             if (refused.place() != null) {

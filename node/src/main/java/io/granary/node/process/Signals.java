@@ -9,6 +9,7 @@ import java.lang.invoke.MethodHandle;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The effect of signals on a node. TERM and INT request an orderly shutdown. A second INT ends the process at once. HUP and
@@ -75,7 +76,7 @@ final class Signals implements InvocationHandler {
     }
 
     @Override
-    public Object invoke(Object proxy, Method method, Object[] arguments) {
+    public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) {
         return switch (method.getName()) {
             case "handle" -> {
                 received(arguments[0].toString());

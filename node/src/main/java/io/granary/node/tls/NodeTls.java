@@ -121,7 +121,7 @@ public final class NodeTls implements AutoCloseable {
         try {
             return read();
         } catch (TlsFailure failure) {
-            log.warning(failure.getMessage());
+            log.warning(String.valueOf(failure.getMessage()));
             throw new BadValueException(REFUSAL);
         }
     }

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.StringJoiner;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node of a command's parameter tree.
@@ -13,10 +14,10 @@ import java.util.StringJoiner;
  * @param multipleToken whether the token is repeated with the parameter
  * @param parts the alternatives or the elements; empty if the type is not compound
  */
-public record Parameter(String name, ParameterType type, String token, boolean optional, boolean multiple,
+public record Parameter(String name, ParameterType type, @Nullable String token, boolean optional, boolean multiple,
                         boolean multipleToken, List<Parameter> parts) {
 
-    static Parameter word(String word, String token) {
+    static Parameter word(String word, @Nullable String token) {
         int colon = word.lastIndexOf(':');
         ParameterType type = colon < 0 ? null : ParameterType.named(word.substring(colon + 1));
         String name = type == null ? word : word.substring(0, colon);
@@ -45,7 +46,7 @@ public record Parameter(String name, ParameterType type, String token, boolean o
         return new Parameter(name.toString(), type, null, false, false, false, List.copyOf(parts));
     }
 
-    Parameter withToken(String newToken) {
+    Parameter withToken(@Nullable String newToken) {
         String newName = newToken != null && type.compound() ? newToken.toLowerCase(Locale.ROOT) : name;
         return new Parameter(newName, type, newToken, optional, multiple, multipleToken, parts);
     }

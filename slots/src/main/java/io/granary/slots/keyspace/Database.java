@@ -4,6 +4,7 @@ import io.granary.slots.tree.RemovedTrees;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** One database: the stores of its slots, which are created on first use, and the numbers of their keys. */
 final class Database {
@@ -56,7 +57,7 @@ final class Database {
     private boolean fieldsExpire;
 
     /** This database's part in the running snapshot, or null. Written with all locks held, read with any slot's lock held. */
-    SnapshotPart snapshot;
+    @Nullable SnapshotPart snapshot;
 
     /** Frees removed records and continues to move large tables, later. Written with all locks held. */
     Reclaimer reclaimer;
@@ -64,10 +65,10 @@ final class Database {
     /**
      * Publishes the events of this database's keys. Null while a {@link Shadow} fills this database. Written with all locks held.
      */
-    KeyEvents events;
+    @Nullable KeyEvents events;
 
     /** The locks of the slots. Null while a {@link Shadow} fills this database. Written with all locks held. */
-    StripeLocks locks;
+    @Nullable StripeLocks locks;
 
     /** The number of this database, which SWAPDB changes; -1 after another database has replaced this one. */
     volatile int index;
@@ -94,11 +95,6 @@ final class Database {
         }
     }
 
-    /** Whether any listener receives key events. */
-    boolean hasListeners() {
-        return events != null && events.wanted();
-    }
-
     int slots() {
         return slots;
     }
@@ -109,7 +105,7 @@ final class Database {
     }
 
     /** The store of a slot, or null if it was never used. */
-    SlotStore storeIfPresent(int slot) {
+    @Nullable SlotStore storeIfPresent(int slot) {
         SlotStore[] now = stores;
         int at = slot - first;
         return at >= 0 && at < now.length ? (SlotStore) STORES.getAcquire(now, at) : null;
@@ -380,14 +376,14 @@ final class Database {
         }
     }
 
-    private static void passTo(SlotStore after, WatchedKeys watched, SlotStore before, long nowMs) {
+    private static void passTo(SlotStore after, @Nullable WatchedKeys watched, SlotStore before, long nowMs) {
         if (watched != null) {
             watched.touchedAll(key -> KeyState.of(before, key, nowMs), key -> KeyState.of(after, key, nowMs));
         }
         after.clients().watched(watched);
     }
 
-    private WatchedKeys watched(int slot) {
+    private @Nullable WatchedKeys watched(int slot) {
         SlotStore store = storeIfPresent(slot);
         return store == null ? null : store.clients().watched();
     }

@@ -92,12 +92,14 @@ final class KeysOfGroup implements EvictionSource {
         lock.lock();
         try {
             SlotStore store = keyspace.storeIfPresent(database, slot);
-            boolean open = store != null && !keyspace.hides(slot);
-            position = open ? position : SlotTable.END;
-            for (int i = 0; i < BUCKETS_UNDER_ONE_LOCK && keysLeft > 0 && position < SlotTable.END; i++) {
-                bucketsLeft--;
-                show(store, store.table().bucketAt(position), visitor);
-                position = store.table().nextBucketFrom(position);
+            if (store == null || keyspace.hides(slot)) {
+                position = SlotTable.END;
+            } else {
+                for (int i = 0; i < BUCKETS_UNDER_ONE_LOCK && keysLeft > 0 && position < SlotTable.END; i++) {
+                    bucketsLeft--;
+                    show(store, store.table().bucketAt(position), visitor);
+                    position = store.table().nextBucketFrom(position);
+                }
             }
         } finally {
             lock.unlock();

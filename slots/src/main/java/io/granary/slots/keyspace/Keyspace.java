@@ -164,7 +164,7 @@ public final class Keyspace implements AutoCloseable {
     }
 
     /** The store of a slot, or null if it was never used. Only one slot has a store in a database of a standalone server. */
-    public SlotStore storeIfPresent(int database, int slot) {
+    public @Nullable SlotStore storeIfPresent(int database, int slot) {
         return databases[database].storeIfPresent(slot);
     }
 

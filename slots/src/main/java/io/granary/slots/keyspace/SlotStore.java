@@ -116,22 +116,23 @@ public final class SlotStore extends WritableRecords {
      */
     private @Nullable DetachedTable empty(long nowMs) {
         SnapshotPart part = database.snapshot;
-        boolean kept = part != null && marks.areWantedBy(part);
+        SnapshotPart reader = part != null && marks.areWantedBy(part) ? part : null;
         database.stats.flushed(size());
         forgetFieldDeadlines();
         if (follower != null) {
             follower.emptied();
             follower = null;
         }
-        if (database.hasListeners()) {
-            database.events.emptied(this);
+        KeyEvents events = database.events;
+        if (events != null && events.wanted()) {
+            events.emptied(this);
         }
         DetachedTable detached = detach();
         if (detached != null && nowMs != DetachedTable.NOT_KEPT) {
             detached.keep(this, nowMs, database.reclaimer.flushed().nextNumber());
         }
-        if (detached != null && kept) {
-            part.walk().flushed(part, this, notes.detach(), detached);
+        if (detached != null && reader != null) {
+            reader.walk().flushed(reader, this, notes.detach(), detached);
             return null;
         }
         notes.clear();
@@ -327,13 +328,17 @@ public final class SlotStore extends WritableRecords {
 
     /** Reports an event of a key to the listeners of key events, but not to the clients that watch the key or wait for it. */
     public void happened(MemorySegment key, long offset, int length, @Nullable String event) {
-        if (database.hasListeners()) {
-            database.events.happened(this, key, offset, length, event);
+        KeyEvents events = database.events;
+        if (events != null && events.wanted()) {
+            events.happened(this, key, offset, length, event);
         }
     }
 
     /** Reports which fields of a hash the latest event of its key concerns. */
     public void fieldsChanged(MemorySegment key, long offset, int length, String event, List<byte[]> fields) {
-        database.events.fieldsChanged(this, key, offset, length, event, fields);
+        KeyEvents events = database.events;
+        if (events != null) {
+            events.fieldsChanged(this, key, offset, length, event, fields);
+        }
     }
 }

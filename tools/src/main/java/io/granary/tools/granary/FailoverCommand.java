@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,14 +38,14 @@ final class FailoverCommand implements Callable<Integer> {
     private List<String> words = List.of();
 
     @ArgGroup(exclusive = true)
-    private Insistence insistence;
+    private @Nullable Insistence insistence;
 
     @Option(names = "--all-of", paramLabel = "HOST",
             description = "replace all primaries with slots on this host, by name or address")
-    private String hostName;
+    private @Nullable String hostName;
 
     @Mixin
-    private ClusterOptions options;
+    private ClusterOptions options = new ClusterOptions();
 
     /** The options that skip the consent of the primary, or of all other nodes. */
     private static final class Insistence {

@@ -56,7 +56,7 @@ final class FixCommand implements Callable<Integer> {
     private boolean replace;
 
     @Mixin
-    private ClusterOptions options;
+    private ClusterOptions options = new ClusterOptions();
 
     @Override
     public Integer call() throws IOException {

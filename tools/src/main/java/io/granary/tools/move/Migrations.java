@@ -83,13 +83,14 @@ final class Migrations implements Way {
     }
 
     private void migrate(Connection source, NodeReport target, SlotSet slots) throws IOException {
-        MigrationJob ended = null;
+        String outcome = "";
         for (int i = 0; i < TRIES; i++) {
             Part part = new Part(slots.size(), keys.sum(slots));
             boolean done = false;
             try {
-                ended = await(source, target, start(source, target, slots), part::copied);
+                MigrationJob ended = await(source, target, start(source, target, slots), part::copied);
                 done = ended.hasSucceeded();
+                outcome = ended.outcome();
             } finally {
                 part.ended(done);
             }
@@ -97,8 +98,7 @@ final class Migrations implements Way {
                 return;
             }
         }
-        throw new IOException("moving " + slots + " to " + target.address() + " failed " + TRIES + " times; "
-                + ended.outcome());
+        throw new IOException("moving " + slots + " to " + target.address() + " failed " + TRIES + " times; " + outcome);
     }
 
     /** The slots and keys of one migration that the progress already includes. */

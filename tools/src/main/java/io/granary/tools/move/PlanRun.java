@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** Carries out a plan. It runs many moves in parallel, each with the best method that both nodes support. */
 public final class PlanRun {
@@ -98,10 +99,11 @@ public final class PlanRun {
     private void run(List<Move> moves) throws IOException {
         List<Together.Task> tasks = new ArrayList<>();
         for (Move move : moves) {
+            Way way = Objects.requireNonNull(ways.get(move));
             NodeReport source = node(move.source());
             NodeReport target = node(move.target());
             SlotSet slots = SlotSet.of(move.ranges());
-            tasks.add(() -> move(ways.get(move), source, target, slots));
+            tasks.add(() -> move(way, source, target, slots));
         }
         Together.run(tasks, stop);
     }

@@ -37,11 +37,11 @@ public final class FailoverBench implements Runnable {
 
     @Option(names = "--timeouts", split = ",", defaultValue = "1000,5000,15000",
             description = "the values of cluster-node-timeout in ms (default: ${DEFAULT-VALUE})")
-    private List<Integer> timeouts;
+    private List<Integer> timeouts = List.of();
 
     @Option(names = "--trials", split = ",", defaultValue = "kill,pause,stale,handover",
             description = "the trials to run (default: ${DEFAULT-VALUE})")
-    private List<String> trials;
+    private List<String> trials = List.of();
 
     @Mixin
     private final Contestants contestants = new Contestants();

@@ -11,10 +11,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster of real processes on neighbouring ports. Each shard has a primary and a replica. All nodes have joined the cluster
@@ -28,13 +27,14 @@ public final class TrialCluster implements AutoCloseable {
 
     private final List<TrialNode> nodes = new ArrayList<>();
     /** Null if the nodes connect directly. */
-    private final Network network;
-    private final Map<TrialNode, Doors> doors = new HashMap<>();
+    private final @Nullable Network network;
+    /** In the order of {@link #nodes}. */
+    private final List<Doors> doors = new ArrayList<>();
 
     /** The ports that a node announces. */
     private record Doors(int clients, int bus) {}
 
-    private TrialCluster(Network network) {
+    private TrialCluster(@Nullable Network network) {
         this.network = network;
     }
 
@@ -118,7 +118,7 @@ public final class TrialCluster implements AutoCloseable {
             }
             TrialNode node = new TrialNode(programs.get(i), port, folder.resolve(Integer.toString(port)), own);
             nodes.add(node);
-            doors.put(node, shown);
+            doors.add(shown);
             node.start();
         }
         awaitRunning();
@@ -126,7 +126,7 @@ public final class TrialCluster implements AutoCloseable {
             TrialNode node = nodes.get(i);
             network.introduce(i, node.ask("CLUSTER", "MYID"));
             network.introduce(i, Integer.toString(node.address().port()));
-            network.introduce(i, Integer.toString(doors.get(node).clients()));
+            network.introduce(i, Integer.toString(doors.get(i).clients()));
         }
     }
 
@@ -141,7 +141,7 @@ public final class TrialCluster implements AutoCloseable {
     }
 
     /** The simulated network between the nodes; null if the nodes connect directly. */
-    public Network network() {
+    public @Nullable Network network() {
         return network;
     }
 
@@ -175,9 +175,9 @@ public final class TrialCluster implements AutoCloseable {
 
     /** Lets all nodes meet. */
     void introduce() throws IOException {
-        for (TrialNode node : nodes) {
-            Doors met = doors.get(node);
-            nodes.getFirst().ask("CLUSTER", "MEET", node.address().host(), met.clients(), met.bus());
+        for (int i = 0; i < nodes.size(); i++) {
+            Doors met = doors.get(i);
+            nodes.getFirst().ask("CLUSTER", "MEET", nodes.get(i).address().host(), met.clients(), met.bus());
         }
     }
 

@@ -46,6 +46,10 @@ class ShardStoriesTest extends ThreeShards {
     @Test
     @Order(2)
     void aPrimaryStandsStillAndItsReplicaTakesOver() throws IOException {
+        pausePrimary();
+    }
+
+    private void pausePrimary() throws IOException {
         TrialNode victim = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(victim);
         survives(Trials.pause(cluster));
@@ -85,6 +89,10 @@ class ShardStoriesTest extends ThreeShards {
     @Test
     @Order(3)
     void aPausedPrimaryAcknowledgesNothingAfterItWasReplaced() throws IOException {
+        writeToReplacedPrimary();
+    }
+
+    private void writeToReplacedPrimary() throws IOException {
         Stale story = Trials.stale(cluster, STALE_WRITES);
         tell(story);
         assertThat(story).isEqualTo(new Stale(STALE_WRITES, 0, 0));
@@ -93,6 +101,10 @@ class ShardStoriesTest extends ThreeShards {
     @Test
     @Order(4)
     void aShardIsHandedOverUnderLoad() throws IOException {
+        handOverShard();
+    }
+
+    private void handOverShard() throws IOException {
         TrialNode primary = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(primary);
         Handover story = Trials.handover(cluster, primary);
@@ -104,24 +116,40 @@ class ShardStoriesTest extends ThreeShards {
     @Test
     @Order(5)
     void aPrimaryThatComesBackWithoutItsDataYieldsToItsReplica() throws IOException {
+        restartPrimaryWithoutData();
+    }
+
+    private void restartPrimaryWithoutData() throws IOException {
         assertThat(Crashes.forgetful(cluster, KEYS)).isEqualTo(KEYS);
     }
 
     @Test
     @Order(6)
     void aPrimaryThatComesBackWithAnOldFileYieldsToItsReplica() throws IOException {
+        restartPrimaryWithOldFile();
+    }
+
+    private void restartPrimaryWithOldFile() throws IOException {
         assertThat(Crashes.outdated(cluster, KEYS)).isEqualTo(KEYS);
     }
 
     @Test
     @Order(7)
     void allNodesAreRestartedWithTheirFiles() throws IOException {
+        restartAllNodes();
+    }
+
+    private void restartAllNodes() throws IOException {
         assertThat(Crashes.everything(cluster, KEYS)).isZero();
     }
 
     @Test
     @Order(8)
     void allNodesCrashAndComeBackWithTheirFiles() throws IOException {
+        crashAllNodes();
+    }
+
+    private void crashAllNodes() throws IOException {
         assertThat(Crashes.powerFailure(cluster, KEYS)).isZero();
     }
 
@@ -129,6 +157,10 @@ class ShardStoriesTest extends ThreeShards {
     @ValueSource(booleans = {true, false})
     @Order(9)
     void oneNodeAfterTheOtherIsRestartedAndHandsOverBefore(boolean keepsFiles) throws IOException {
+        restartNodeByNode(keepsFiles);
+    }
+
+    private void restartNodeByNode(boolean keepsFiles) throws IOException {
         assertThat(Restarts.rolling(cluster, keepsFiles)).hasSize(NODES / 2).allSatisfy(shard -> {
             tell(shard);
             assertThat(shard.loss().promised()).isPositive();
@@ -171,14 +203,14 @@ class ShardStoriesTest extends ThreeShards {
     @Tag("soak")
     void everythingHappensAgain() throws IOException {
         survives(Trials.kill(cluster));
-        aPrimaryStandsStillAndItsReplicaTakesOver();
-        aPausedPrimaryAcknowledgesNothingAfterItWasReplaced();
-        aShardIsHandedOverUnderLoad();
-        aPrimaryThatComesBackWithoutItsDataYieldsToItsReplica();
-        aPrimaryThatComesBackWithAnOldFileYieldsToItsReplica();
-        allNodesCrashAndComeBackWithTheirFiles();
-        allNodesAreRestartedWithTheirFiles();
-        oneNodeAfterTheOtherIsRestartedAndHandsOverBefore(true);
-        oneNodeAfterTheOtherIsRestartedAndHandsOverBefore(false);
+        pausePrimary();
+        writeToReplacedPrimary();
+        handOverShard();
+        restartPrimaryWithoutData();
+        restartPrimaryWithOldFile();
+        crashAllNodes();
+        restartAllNodes();
+        restartNodeByNode(true);
+        restartNodeByNode(false);
     }
 }
