@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** INFO has the format and the fields that tools parse. */
 class InfoTest {
@@ -21,6 +22,9 @@ class InfoTest {
             "availability_zone", "maxmemory_policy", "mem_allocator", "rdb_last_bgsave_status", "aof_last_bgrewrite_status",
             "aof_last_write_status", "module", "role", "master_failover_state", "master_replid", "master_replid2", "jvm_version");
 
+    @RegisterExtension
+    private static final SharedServer<TestNode> NODE = SharedServer.node();
+
     private static TreeSet<String> fieldsApartFromCommands(InfoText info) {
         TreeSet<String> names = new TreeSet<>(info.fields().keySet());
         names.removeIf(name -> PER_COMMAND.stream().anyMatch(name::startsWith));
@@ -29,8 +33,7 @@ class InfoTest {
 
     @Test
     void everyFieldOfRedisServerIsHereInItsSection() {
-        try (LiveServer redis = LiveServer.Kind.REDIS.start(); TestNode node = TestNode.start();
-                Connection theirs = redis.connect(); Connection ours = node.connect()) {
+        try (LiveServer redis = LiveServer.Kind.REDIS.start(); Connection theirs = redis.connect(); Connection ours = NODE.get().connect()) {
             for (Connection server : List.of(theirs, ours)) {
                 server.ask("SET", "a", "1");
                 server.ask("NOSUCH");
@@ -53,7 +56,7 @@ class InfoTest {
 
     @Test
     void sectionsArePartedByEmptyLinesAndLinesEndAsInRedis() {
-        try (TestNode node = TestNode.start(); Connection ours = node.connect()) {
+        try (Connection ours = NODE.get().connect()) {
             String text = ours.ask("INFO", "everything").text();
             assertThat(text).startsWith("# Server\r\nredis_version:7.").endsWith("\r\n").doesNotContain("\r\n\r\n\r\n")
                     .contains("\r\n\r\n# Clients\r\n", "\r\n\r\n# Keyspace\r\n");
@@ -93,7 +96,7 @@ class InfoTest {
 
     @Test
     void databasesWithKeysAreListed() {
-        try (TestNode node = TestNode.start(); Connection ours = node.connect()) {
+        try (Connection ours = NODE.get().connect()) {
             assertThat(InfoText.of(ours, "keyspace").fields()).isEmpty();
             ours.ask("SET", "a", "1");
             ours.ask("SET", "b", "1", "EX", "100");
@@ -129,7 +132,7 @@ class InfoTest {
 
     @Test
     void percentilesAreThoseAskedFor() {
-        try (TestNode node = TestNode.start(); Connection ours = node.connect()) {
+        try (Connection ours = NODE.get().connect()) {
             ours.ask("PING");
             assertThat(InfoText.of(ours, "latencystats").text("latency_percentiles_usec_ping"))
                     .matches("p50=\\d+\\.\\d{3},p99=\\d+\\.\\d{3},p99\\.9=\\d+\\.\\d{3}");

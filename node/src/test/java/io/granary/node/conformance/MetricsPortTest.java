@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The metrics port serves its pages, refuses all other requests, and has limits. */
 class MetricsPortTest {
@@ -26,9 +27,12 @@ class MetricsPortTest {
     /** Twice the number of connections that the port accepts at the same time. */
     private static final int MANY_CONNECTIONS = 64;
 
+    @RegisterExtension
+    private static final SharedServer<TestNode> NODE = SharedServer.node();
+
     @Test
     void whatThereIsIsServedAndNothingElse() {
-        try (TestNode node = TestNode.start(); Connection client = node.connect()) {
+        try (Connection client = NODE.get().connect()) {
             int port = Scrape.open(client);
             HttpResponse<String> page = Scrape.get(port, "/metrics?name[]=redis_up".replace("[]", "%5B%5D"));
             assertThat(page.statusCode()).isEqualTo(200);
@@ -61,7 +65,7 @@ class MetricsPortTest {
 
     @Test
     void whatIsNoRequestOrTooLongIsBad() throws IOException {
-        try (TestNode node = TestNode.start(); Connection client = node.connect()) {
+        try (Connection client = NODE.get().connect()) {
             int port = Scrape.open(client);
             assertThat(raw(port, "\r\nPING\r\n\r\n")).startsWith("HTTP/1.1 400 ");
             assertThat(raw(port, "GET /" + "x".repeat(3000) + " HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 400 ");
@@ -117,12 +121,12 @@ class MetricsPortTest {
 
     @Test
     void thePortChangesWhileTheNodeRuns() {
-        try (TestNode node = TestNode.start(); Connection client = node.connect()) {
+        try (Connection client = NODE.get().connect()) {
             int first = Scrape.open(client);
             int second = Scrape.open(client);
             assertThat(Scrape.get(second, "/healthz").statusCode()).isEqualTo(200);
             assertClosed(first);
-            assertThat(client.ask("CONFIG", "SET", "metrics-port", Integer.toString(node.port())).text())
+            assertThat(client.ask("CONFIG", "SET", "metrics-port", Integer.toString(NODE.get().port())).text())
                     .contains("Unable to listen on the metrics port");
             assertThat(Scrape.get(second, "/healthz").statusCode()).isEqualTo(200);
             client.configure("metrics-bind", "*");

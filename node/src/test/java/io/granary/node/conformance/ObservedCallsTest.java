@@ -15,23 +15,26 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** COMMANDLOG shows large requests and replies, and HOTKEYS the keys that take most of the time and of the network. */
 class ObservedCallsTest {
 
-    private TestNode node;
+    @RegisterExtension
+    private static final SharedServer<TestNode> NODE = SharedServer.node();
+
     private Connection client;
 
     @BeforeEach
     void start() {
-        node = TestNode.start();
-        client = node.connect();
+        client = NODE.get().connect();
+        client.ask("HOTKEYS", "STOP");
+        client.ask("HOTKEYS", "RESET");
     }
 
     @AfterEach
     void stop() {
         client.close();
-        node.close();
     }
 
     private String ask(String request) {
@@ -43,6 +46,7 @@ class ObservedCallsTest {
     }
 
     @Test
+    @OwnServer
     void largeRequestsAndRepliesAreLogged() {
         ask("CONFIG SET commandlog-request-larger-than 2000 commandlog-reply-larger-than 3000 commandlog-large-reply-max-len 1");
         String value = "x".repeat(2500);

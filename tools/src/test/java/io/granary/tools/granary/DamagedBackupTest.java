@@ -2,6 +2,7 @@ package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.conformance.SharedServer;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.tools.client.Address;
 import java.io.IOException;
@@ -12,12 +13,16 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups of which some files are damaged, empty or missing. */
-class DamagedBackupTest extends EmbeddedStories {
+class DamagedBackupTest {
 
     private static final int KEYS = 200;
+
+    @RegisterExtension
+    private static final SharedServer<EmbeddedCluster> CLUSTER = SharedServer.cluster(2);
 
     @TempDir
     private Path folder;
@@ -26,8 +31,7 @@ class DamagedBackupTest extends EmbeddedStories {
 
     @BeforeEach
     void backUp() throws IOException {
-        cluster = EmbeddedCluster.start(2, "--repl-diskless-sync-delay", "0");
-        any = cluster.node(0).address();
+        any = CLUSTER.get().node(0).address();
         keys = Keys.write(Address.parse(any), KEYS);
         Run.expecting(0, "backup", any, folder.toString());
         Run.expecting(0, "call", any, "--only-primaries", "FLUSHALL");

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.OwnServer;
+import io.granary.node.conformance.SharedServer;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
 import io.granary.resp.Frame;
@@ -24,6 +26,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code import} from a redis-server with some strings, of which one is longer than our nodes take. */
@@ -34,6 +37,9 @@ class ImportVerbTest {
     /** The first search of a node loads many classes. */
     private static final int SEARCH_TIMEOUT_MS = 30_000;
 
+    @RegisterExtension
+    private static final SharedServer<EmbeddedCluster> CLUSTER = SharedServer.cluster(3, "--proto-max-bulk-len", "1mb");
+
     private EmbeddedCluster cluster;
     private TrialNode source;
     private String any;
@@ -41,7 +47,7 @@ class ImportVerbTest {
     @BeforeEach
     void start(@TempDir Path folder) throws IOException {
         RedisTools.assumeInstalled();
-        cluster = EmbeddedCluster.start(3, "--proto-max-bulk-len", "1mb");
+        cluster = CLUSTER.get();
         any = cluster.node(0).address();
         source = new TrialNode(Program.REDIS, NodePorts.next(), folder, List.of("--save", ""));
         source.start();
@@ -58,7 +64,6 @@ class ImportVerbTest {
     void stop() {
         if (source != null) {
             source.kill();
-            cluster.close();
         }
     }
 
@@ -138,6 +143,7 @@ class ImportVerbTest {
     }
 
     @Test
+    @OwnServer
     void eachDatabaseGoesToItsOwnOrToTheStandaloneServer() throws IOException {
         source.ask("DEL", "queue");
         try (Connection connection = Connection.open(source.address(), TIMEOUT_MS)) {
@@ -157,6 +163,7 @@ class ImportVerbTest {
     }
 
     @Test
+    @OwnServer
     void aUserWithoutTheRightsImportsNothing() throws IOException {
         for (int node = 0; node < 3; node++) {
             ask(node, "ACL", "SETUSER", "mover", "on", ">pw", "~*", "+@all", "-time");
@@ -206,6 +213,7 @@ class ImportVerbTest {
     }
 
     @Test
+    @OwnServer
     void theFileOfTheServerCanBeRestoredIntoTheStandaloneServer() throws IOException {
         source.ask("DEL", "queue");
         String file = save();
@@ -237,6 +245,7 @@ class ImportVerbTest {
     }
 
     @Test
+    @OwnServer
     void functionsAreCopiedToo() throws IOException {
         source.ask("DEL", "queue");
         String library = "#!lua name=%s\nredis.register_function('%s', function() return %d end)";
@@ -256,6 +265,7 @@ class ImportVerbTest {
     }
 
     @Test
+    @OwnServer
     void definitionsOfSearchIndexesAreCopied() throws IOException {
         try (EmbeddedCluster search = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
                 Connection server = Connection.open(Address.parse(search.node(0).address()), SEARCH_TIMEOUT_MS)) {
