@@ -32,6 +32,11 @@ class FlushUndoTest {
     @TempDir
     private Path folder;
 
+    /** Starts a node that does not wait for further replicas before a full sync. */
+    private static LiveServer startPrimary() {
+        return TestNode.start("--repl-diskless-sync-delay", "0");
+    }
+
     private static Map<String, Frame> status(Connection client) {
         Map<String, Frame> fields = new HashMap<>();
         List<Frame> reply = client.ask("UNDO", "STATUS").items();
@@ -144,7 +149,7 @@ class FlushUndoTest {
     /** Otherwise a replica that takes over could bring back keys that clients have deleted since. */
     @Test
     void replicasForgetTheDeletedKeysAfterAnUndo() {
-        try (LiveServer server = TestNode.start(); Connection client = server.connect();
+        try (LiveServer server = startPrimary(); Connection client = server.connect();
                 LiveServer copy = TestNode.start("--replicaof", "127.0.0.1 " + server.port()); Connection replica = copy.connect()) {
             awaitInSync(replica);
             client.ask("EVAL", "for i = 1, 1000 do redis.call('SET', 'key:' .. i, 'value') end", "0");
@@ -172,7 +177,8 @@ class FlushUndoTest {
 
     @Test
     void replicasForgetTheDeletedKeysAlsoIfMemoryIsRemoved() {
-        try (LiveServer server = TestNode.start("--rename-command", "MEMORY", ""); Connection client = server.connect();
+        try (LiveServer server = TestNode.start("--rename-command", "MEMORY", "", "--repl-diskless-sync-delay", "0");
+                Connection client = server.connect();
                 LiveServer copy = TestNode.start("--rename-command", "MEMORY", "", "--replicaof", "127.0.0.1 " + server.port());
                 Connection replica = copy.connect()) {
             awaitInSync(replica);
@@ -231,7 +237,7 @@ class FlushUndoTest {
     @ParameterizedTest
     @EnumSource(Kind.class)
     void replicasGetTheKeysAsOrdinaryData(Kind kind) {
-        try (LiveServer server = TestNode.start(); Connection client = server.connect();
+        try (LiveServer server = startPrimary(); Connection client = server.connect();
                 LiveServer copy = kind.start("--replicaof", "127.0.0.1 " + server.port()); Connection replica = copy.connect()) {
             awaitInSync(replica);
             fill(client);
@@ -247,7 +253,7 @@ class FlushUndoTest {
 
     @Test
     void aReplicaThatHasTakenOverSinceBringsTheKeysBack() {
-        try (LiveServer server = TestNode.start(); Connection client = server.connect();
+        try (LiveServer server = startPrimary(); Connection client = server.connect();
                 LiveServer copy = TestNode.start("--replicaof", "127.0.0.1 " + server.port()); Connection replica = copy.connect()) {
             awaitInSync(replica);
             fill(client);

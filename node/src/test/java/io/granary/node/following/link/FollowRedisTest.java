@@ -42,7 +42,7 @@ class FollowRedisTest {
 
     @Test
     void theClusterGetsAllValuesAndLaterChanges() throws IOException {
-        try (RedisServer source = RedisServer.start(); EmbeddedCluster cluster = start(3)) {
+        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(3)) {
             SampleValues.fill(source.connection(), "before:");
             follow(cluster, source);
             SampleValues.fill(source.connection(), "behind:");
@@ -66,7 +66,8 @@ class FollowRedisTest {
         long seed = new SplittableRandom().nextLong();
         List<List<byte[]>> requests = new RandomWrites(seed, true, null).next(CHANGES).stream()
                 .filter(line -> !line.startsWith("SWAPDB") && !line.startsWith("FLUSHALL")).map(CommandLine::split).toList();
-        try (RedisServer source = RedisServer.start(); EmbeddedCluster cluster = start(3, "--cluster-databases", "16")) {
+        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0");
+                EmbeddedCluster cluster = start(3, "--cluster-databases", "16")) {
             SampleValues.fill(source.connection(), "before:");
             follow(cluster, source);
             awaitReached(source, cluster);

@@ -30,12 +30,12 @@ class OlderDataTest {
     @Test
     void theLostChangesAreCopiedAgain() throws IOException {
         assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
-        try (RedisServer source = RedisServer.start(); EmbeddedCluster target = EmbeddedCluster.start(
+        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster target = EmbeddedCluster.start(
                 2, "--enable-debug-command", "yes", "--appendonly", "yes")) {
             EmbeddedNode runner = target.node(0);
             EmbeddedNode owner = target.node(1);
-            ask(runner, "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source.port()));
             write(source);
+            ask(runner, "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source.port()));
             awaitEqual(source, target);
             // the files of the owner stay as they are now
             ask(owner, "CONFIG", "SET", "appendonly", "no");
