@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -29,8 +28,8 @@ class UndoVerbTest extends EmbeddedStories {
     private String any;
     private Keys keys;
 
-    @BeforeEach
-    void flush() throws IOException {
+    /** Starts three shards with a replica each, and deletes their keys. */
+    private void startAndFlush() throws IOException {
         cluster = EmbeddedCluster.startWithReplicas(3, 1, "--repl-diskless-sync-delay", "0");
         any = cluster.node(0).address();
         keys = Keys.write(Address.parse(any), KEYS);
@@ -44,6 +43,7 @@ class UndoVerbTest extends EmbeddedStories {
 
     @Test
     void allKeysComeBack() throws IOException {
+        startAndFlush();
         assertThat(Run.expecting(0, "undo", any, "--dry-run").out()).isEqualTo("3,000 deleted keys can come back\n");
         String told = "All slots are served, but FLUSHALL or FLUSHDB has just deleted 3,000 keys. If this was a mistake, run granary undo " + any + "\n";
         assertThat(Run.expecting(0, "status", any).out()).startsWith(told);
@@ -59,6 +59,7 @@ class UndoVerbTest extends EmbeddedStories {
 
     @Test
     void newPrimariesBringTheKeysBack() throws IOException {
+        startAndFlush();
         Run.expecting(0, "failover", any, any);
 
         assertThat(Run.expecting(0, "undo", any).out()).isEqualTo("3,000 keys are back\n");
@@ -67,6 +68,7 @@ class UndoVerbTest extends EmbeddedStories {
 
     @Test
     void keysOfMovedSlotsGoToTheirPresentOwner() throws IOException {
+        startAndFlush();
         // slots 0 to 99 belong to the first node
         Run.expecting(0, "reshard", any, "--to", id(1), "--ranges", "0-99", "--yes");
 
@@ -77,6 +79,7 @@ class UndoVerbTest extends EmbeddedStories {
     /** The new primary has restarted since the flush, and its replica is the last node with the keys. */
     @Test
     void aReplicaBringsBackTheKeysThatItsPrimaryHasLost() throws IOException {
+        startAndFlush();
         EmbeddedNode replica = replicaOfFirst();
         replica.stop();
         replica.start();
@@ -91,7 +94,6 @@ class UndoVerbTest extends EmbeddedStories {
     /** Two replicas have the deleted keys, and their primary does not. The first undo takes them from one of the two. */
     @Test
     void keysThatCameFromAReplicaDoNotComeFromAnotherOneAgain() throws IOException {
-        cluster.close();
         cluster = EmbeddedCluster.startWithReplicas(1, 2, "--repl-diskless-sync-delay", "0");
         any = cluster.node(0).address();
         tell(0, "SET", "a", "1");
@@ -111,6 +113,7 @@ class UndoVerbTest extends EmbeddedStories {
     @Test
     @Timeout(120)
     void keysThatWereDeletedAfterAnUndoWithAFailoverStayAway() throws IOException {
+        startAndFlush();
         EmbeddedNode replica = replicaOfFirst();
         String key = IntStream.range(0, KEYS).mapToObj(i -> "key:" + i)
                 .filter(name -> cluster.node(0).view().isMine(Slot.of(name.getBytes(StandardCharsets.US_ASCII)))).findFirst().orElseThrow();
@@ -143,7 +146,6 @@ class UndoVerbTest extends EmbeddedStories {
     /** The replicas of these nodes never forget their deleted keys. */
     @Test
     void keysThatWereDeletedAfterAnUndoStayAway() throws IOException {
-        cluster.close();
         cluster = EmbeddedCluster.startWithReplicas(1, 1, "--repl-diskless-sync-delay", "0", "--rename-command", "MEMORY", "");
         any = cluster.node(0).address();
         tell(0, "SET", "a", "1");
@@ -157,6 +159,7 @@ class UndoVerbTest extends EmbeddedStories {
     /** The restarts would lose the deleted keys. */
     @Test
     void anUpgradeBeginsOnlyWithoutDeletedKeys() throws IOException {
+        startAndFlush();
         String[] upgrade = {"upgrade", any, "--run", ": {node}", "--timeout", "2"};
         assertThat(Run.expecting(3, upgrade).err()).containsPattern("granary undo 127.0.0.1:\\d+ undoes it").contains("No node was restarted");
 
