@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  * pass thousands of full buckets to find room. So a large table shrinks only if its keys are spread evenly ({@link Spread}). It grows
  * early if many keys have passed the same bucket.
  *
+ * <p><b>Keys that come back after a flush</b> arrive in the order of their former positions: from an undo, or from a backup. They would
+ * all belong in the first buckets of the small table, and the time to add them would grow with the square of their number. So a flush
+ * gives the table another order.
+ *
  * <p><b>The empty table</b> is a cache line of zeros at the beginning of the region. It makes special cases for empty stores
  * unnecessary.
  */
@@ -54,7 +58,9 @@ abstract sealed class GrowingTable permits SlotTable {
     final Heap heap;
     final KeyHash keyHash;
     private final int shift;
-    private final long order;
+
+    /** See {@link KeyHash#order()}. It changes only while the table is empty. */
+    private long order;
 
     /** The address and the number of buckets of the table that new entries go to. */
     long base = EMPTY_BASE;
@@ -411,6 +417,7 @@ abstract sealed class GrowingTable permits SlotTable {
         base = EMPTY_BASE;
         buckets = 1;
         move = null;
+        order = KeyHash.nextOrder(order);
         return detached;
     }
 }

@@ -71,6 +71,11 @@ public final class KeyHash implements FieldHash {
         return order;
     }
 
+    /** Another odd number, whose positions have nothing in common with those of this one. */
+    static long nextOrder(long order) {
+        return order * ODD_BITS_1;
+    }
+
     /** The hash of a key. It is never 0. */
     @Override
     public long of(MemorySegment bytes, long offset, int length) {

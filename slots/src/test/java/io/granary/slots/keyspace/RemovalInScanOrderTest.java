@@ -55,6 +55,19 @@ class RemovalInScanOrderTest {
         assertThat(store.table().bytes()).isLessThan(16L * store.size());
     }
 
+    /** An undo and the restoration of a backup add them in this order. */
+    @Test
+    void keysThatComeBackAfterAFlushFindRoomNearTheirHome() {
+        store.clear();
+        for (int i = 0; i < KEYS; i++) {
+            fixture.put(scanned.get(i), "x");
+            if (i % 500 == 0) {
+                settle();
+                assertThat(mostPassed()).as("after %d keys", i).isLessThan(2 * PASSED_MAX);
+            }
+        }
+    }
+
     @Test
     void theTableShrinksIfKeysRemainEverywhere() {
         long full = store.table().bytes();
