@@ -11,7 +11,7 @@ import java.util.Set;
 public final class Redaction {
 
     private static final Set<String> SECRET_DIRECTIVES =
-            Set.of("requirepass", "masterauth", "primaryauth", "masteruser", "tls-key-file-pass",
+            Set.of("requirepass", "masterauth", "primaryauth", "masteruser", "primaryuser", "tls-key-file-pass",
                     "tls-client-key-file-pass");
 
     private Redaction() {}
@@ -28,6 +28,7 @@ public final class Redaction {
             case "ACL SETUSER", "ACL DELUSER", "ACL GETUSER", "CLUSTER EXCHANGE" -> from(2, request.count());
             case "HELLO" -> ofHello(request);
             case "MIGRATE" -> ofMigrate(request);
+            case "CLUSTER FOLLOW" -> ofFollow(request);
             case "CONFIG SET" -> ofConfigSet(request);
             default -> new BitSet(0);
         };
@@ -56,6 +57,17 @@ public final class Redaction {
             int secrets = request.is(i, "AUTH2") ? 2 : request.is(i, "AUTH") ? 1 : 0;
             secret.set(i + 1, i + 1 + secrets);
             i += secrets;
+        }
+        return secret;
+    }
+
+    /** {@code CLUSTER FOLLOW START host port ... AUTH username password}. A request with a wrong syntax may have AUTH anywhere. */
+    private static BitSet ofFollow(Request request) {
+        BitSet secret = new BitSet(request.count());
+        for (int i = 2; i < request.count(); i++) {
+            if (request.is(i, "AUTH")) {
+                secret.set(i + 1, i + 3);
+            }
         }
         return secret;
     }

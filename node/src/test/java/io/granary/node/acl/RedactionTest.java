@@ -1,0 +1,35 @@
+package io.granary.node.acl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.conformance.SharedServer;
+import io.granary.node.conformance.TestNode;
+import io.granary.resp.Frame;
+import io.granary.slots.transcript.Connection;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The slow log hides the secrets of requests that redis-server does not know. {@code SlowLogTest} has the others. */
+class RedactionTest {
+
+    @RegisterExtension
+    private static final SharedServer<TestNode> NODE = SharedServer.node("--slowlog-log-slower-than", "0");
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            CONFIG SET primaryuser ann | CONFIG SET primaryuser (redacted)
+            CONFIG SET primaryauth secret | CONFIG SET primaryauth (redacted)
+            CLUSTER FOLLOW START 127.0.0.1 1 AUTH ann secret TLS | CLUSTER FOLLOW START 127.0.0.1 1 AUTH (redacted) (redacted) TLS
+            CLUSTER FOLLOW START 127.0.0.1 1 AUTH secret | CLUSTER FOLLOW START 127.0.0.1 1 AUTH (redacted)
+            CLUSTER FOLLOW STATUS | CLUSTER FOLLOW STATUS
+            """)
+    void theEntryHasNoSecret(String request, String logged) {
+        try (Connection client = NODE.get().connect()) {
+            client.ask(request.split(" "));
+
+            Frame entry = client.ask("SLOWLOG", "GET", "1").items().getFirst();
+            assertThat(entry.items().get(3).items()).map(Frame::text).containsExactly(logged.split(" "));
+        }
+    }
+}
