@@ -1,17 +1,16 @@
-package io.granary.slots.commands;
+package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
-import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.FeatureLevel;
-import io.granary.slots.command.SlotCall;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -23,6 +22,11 @@ class ReleasedWritesTest {
 
     private static final String LIST = "/released-writes.txt";
 
+    /** New commands that need no level, because the replication log gets only released commands for them. */
+    private static final Set<String> REPLICATED_AS_OLDER = Set.of(
+            "ft.aliasadd", "ft.aliasdel", "ft.aliasupdate", "ft.alter", "ft.create", "ft.dictadd", "ft.dictdel", "ft.dropindex", "ft.sugadd",
+            "ft.sugdel", "ft.synupdate");
+
     private final Map<String, FeatureLevel> released = new TreeMap<>();
     private final Map<String, FeatureLevel> present = new TreeMap<>();
 
@@ -33,9 +37,11 @@ class ReleasedWritesTest {
                 released.put(words[0], FeatureLevel.of(Integer.parseInt(words[1])));
             });
         }
-        for (Command<SlotCall> row : new CommandTable<SlotCall>(SlotCommands.FAMILIES).all()) {
-            if ((row.flagBits() & CommandFlag.WRITE.bit()) != 0) {
-                present.put(row.fullName(), row.level());
+        try (TestNode node = TestNode.start()) {
+            for (Command<?> row : node.node().table().all()) {
+                if (row.is(CommandFlag.WRITE)) {
+                    present.put(row.fullName(), row.level());
+                }
             }
         }
     }
@@ -48,7 +54,8 @@ class ReleasedWritesTest {
     @Test
     void aNewCommandHasTheLevelOfTheNextRelease() {
         present.keySet().removeAll(released.keySet());
-        assertThat(present.values()).as("%s: declare .since(FeatureLevel.LATEST), or replicate older commands", present)
-                .isSubsetOf(FeatureLevel.BASE, FeatureLevel.LATEST);
+        assertThat(present).as("declare .since(FeatureLevel.LATEST), or replicate older commands and say so in this test")
+                .allSatisfy((name, level) -> assertThat(level).as(name)
+                        .isEqualTo(REPLICATED_AS_OLDER.contains(name) ? FeatureLevel.BASE : FeatureLevel.LATEST));
     }
 }
