@@ -14,7 +14,7 @@ import java.util.Objects;
  * Runs commands that the node adds to a command of a client, such as the entry in the queue of a source. All of them are one unit in
  * the log.
  */
-final class AddedCommands implements InternalCommands {
+final class AddedCommands {
 
     private final DispatchServices services;
     private final NodeCall outer;
@@ -38,13 +38,11 @@ final class AddedCommands implements InternalCommands {
         };
     }
 
-    @Override
-    public Frame run(byte[]... arguments) {
-        return run(0, arguments);
+    InternalCommands in(int database) {
+        return arguments -> run(database, arguments);
     }
 
-    /** As the other method, on keys in any database. */
-    Frame run(int database, byte[]... arguments) {
+    private Frame run(int database, byte[][] arguments) {
         Request request = InternalRequests.of(arguments);
         Command<NodeCall> command = Objects.requireNonNull(services.table().find(request));
         call.begin(outer.caller(), services.callSettings());

@@ -65,8 +65,8 @@ final class Admission {
 
     Admission(DispatchServices services) {
         this.services = services;
-        this.writtenGroups = new WrittenGroups(services);
-        this.permissions = new Permissions(services);
+        this.writtenGroups = new WrittenGroups(services.keyspace(), services.table());
+        this.permissions = services.newPermissions();
     }
 
     /** What the users of this loop's clients may do. */

@@ -65,7 +65,7 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
         log = services.log();
         buffers = new LoopBuffers(allocator);
         caller = new TrustedCaller(registry, allocator);
-        call = new NodeCall(services, new Permissions(services), buffers.writer(), random);
+        call = new NodeCall(services, services.newPermissions(), buffers.writer(), random);
         locked = new LockedExecution(
                 services, buffers.writer(), buffers.replies(), call, new Refusals(services, buffers.writer(), statistics), statistics);
     }

@@ -170,6 +170,11 @@ public final class DispatchServices {
         return table;
     }
 
+    /** A check of permissions for one thread. */
+    Permissions newPermissions() {
+        return new Permissions(keyspace.numbers(), table, clock);
+    }
+
     CallSettings callSettings() {
         return callSettings.current();
     }

@@ -54,7 +54,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
      */
     private static final int MULTI_BYTES = "*1\r\n$5\r\nMULTI\r\n".length();
 
-    private final Dispatchers parts;
+    private final BlockedOnKeys.Factory blockedOnKeys;
     private final DispatchServices services;
     private final NodeCondition condition;
     private final WriteLease lease;
@@ -87,20 +87,22 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     private long begunNanos;
 
     /** {@code random} is this loop's own. */
-    Dispatcher(Dispatchers parts, LoopBuffers buffers, RandomGenerator random) {
-        this(parts, buffers, random, new LoopStatistics(parts.services().table().size()), new Admission(parts.services()), true);
+    Dispatcher(
+            DispatchServices services, BlockedOnKeys.Factory blockedOnKeys, SuspendableScripts.Factory scripts, LoopBuffers buffers,
+            RandomGenerator random) {
+        this(services, blockedOnKeys, scripts, buffers, random, new LoopStatistics(services.table().size()), new Admission(services));
     }
 
     /** Creates a second dispatcher for the event loop of the first one. It runs only units that the first one has admitted. */
     public Dispatcher(Dispatcher first, LoopBuffers buffers) {
-        this(first.parts, buffers, first.random, first.statistics, first.admission, false);
+        this(first.services, first.blockedOnKeys, null, buffers, first.random, first.statistics, first.admission);
     }
 
     private Dispatcher(
-            Dispatchers parts, LoopBuffers buffers, RandomGenerator random, LoopStatistics statistics, Admission admission,
-            boolean admits) {
-        this.parts = parts;
-        this.services = parts.services();
+            DispatchServices services, BlockedOnKeys.Factory blockedOnKeys, SuspendableScripts.@Nullable Factory scripts, LoopBuffers buffers,
+            RandomGenerator random, LoopStatistics statistics, Admission admission) {
+        this.services = services;
+        this.blockedOnKeys = blockedOnKeys;
         this.condition = services.condition();
         this.log = services.log();
         this.lease = services.lease();
@@ -115,14 +117,14 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         this.refusals = new Refusals(services, reply, statistics);
         this.buffers = buffers;
         this.router = new Router();
-        this.batch = new RequestBatch(services, router);
-        BlockedOnKeys waits = parts.blockedOnKeys().create(services, statistics, buffers.allocator(), random);
+        this.batch = new RequestBatch(services.keyspace(), services.table(), condition, router);
+        BlockedOnKeys waits = blockedOnKeys.create(services, statistics, buffers.allocator(), random);
         this.call = new NodeCall(this, services, permissions, answers, waits, reply, random);
         this.execution = new Execution(services, buffers, answers, call, router, admission, refusals, statistics, waits);
         this.time = execution.time();
         this.guarded = new GuardedRequests(this, admission, refusals, time, reply, replies);
         this.repeated = new RepeatedRequests(batch, admission, execution, reply);
-        this.scripts = admits ? parts.scripts().create(this, buffers) : null;
+        this.scripts = scripts == null ? null : scripts.create(this, buffers);
     }
 
     @Override

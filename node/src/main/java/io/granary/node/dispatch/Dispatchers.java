@@ -13,6 +13,6 @@ public record Dispatchers(DispatchServices services, BlockedOnKeys.Factory block
 
     /** Makes a dispatcher. {@code random} is its own. */
     public Dispatcher make(LoopBuffers buffers, RandomGenerator random) {
-        return new Dispatcher(this, buffers, random);
+        return new Dispatcher(services, blockedOnKeys, scripts, buffers, random);
     }
 }

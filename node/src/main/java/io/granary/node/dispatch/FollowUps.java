@@ -1,13 +1,17 @@
 package io.granary.node.dispatch;
 
+import io.granary.node.client.Caller;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,26 +26,25 @@ final class FollowUps {
     /** The flags of commands that may change data and are therefore replicated. */
     static final long REPEATED = CommandFlag.WRITE.bit() | CommandFlag.MAY_REPLICATE.bit();
 
-    private final DispatchServices services;
-    private final NodeCall call;
+    private final SlotCall call;
+    private final BooleanSupplier inside;
     private final @Nullable SourcedKeys sources;
     /** The changed keys that are written to a source; null if there are none. */
     private @Nullable List<byte[]> sourced;
     /** Null if there are none. */
     private @Nullable List<LimitedCollection> limited;
-    /** Created for the first change with consequences. */
-    private @Nullable AddedCommands added;
 
-    FollowUps(DispatchServices services, NodeCall call) {
-        this.services = services;
+    /** @param inside whether the command is part of an EXEC or a script */
+    FollowUps(SlotCall call, BooleanSupplier inside, @Nullable SourcedKeys sources) {
         this.call = call;
-        sources = services.sources();
+        this.inside = inside;
+        this.sources = sources;
     }
 
     /** A command has changed a key. */
-    void changed(SlotStore keys, int keyArg) {
-        noteSourced(keys, keyArg);
-        if (keys.notes().hasLimits() && !call.caller().trusted() && call.request().length(keyArg) <= Request.COPY_BYTES_MAX
+    void changed(Caller caller, SlotStore keys, int keyArg) {
+        noteSourced(caller, keys, keyArg);
+        if (keys.notes().hasLimits() && !caller.trusted() && call.request().length(keyArg) <= Request.COPY_BYTES_MAX
                 && keys.notes().isLimited(call.hash(keyArg))) {
             limited = limited == null ? new ArrayList<>() : limited;
             limited.add(new LimitedCollection(keys, call.request().toBytes(keyArg)));
@@ -49,14 +52,14 @@ final class FollowUps {
     }
 
     /** A command has deleted a key that this node does not have. The row of the key has to be deleted, too. */
-    void absent(int keyArg) {
-        noteSourced(call.store(), keyArg);
+    void absent(Caller caller, int keyArg) {
+        noteSourced(caller, call.store(), keyArg);
     }
 
-    private void noteSourced(SlotStore keys, int keyArg) {
-        if (sources != null && call.caller().trusted()) {
+    private void noteSourced(Caller caller, SlotStore keys, int keyArg) {
+        if (sources != null && caller.trusted()) {
             sources.noteRepeated(call.request(), keyArg);
-        } else if (sources != null && sources.noteChange(call.caller(), call.inTransaction(), keys, call.request(), keyArg)) {
+        } else if (sources != null && sources.noteChange(caller, inside.getAsBoolean(), keys, call.request(), keyArg)) {
             sourced = sourced == null ? new ArrayList<>() : sourced;
             byte[] key = call.request().toBytes(keyArg);
             // SET with an expiry reports its key twice
@@ -70,8 +73,9 @@ final class FollowUps {
      * Runs what follows from the latest command.
      *
      * @param completed whether the command itself belongs into the log. What a refused command has changed before remains
+     * @param added runs commands in a database, as a part of the same unit
      */
-    void run(Command<NodeCall> command, Request request, boolean completed) {
+    void run(Caller caller, Command<?> command, Request request, boolean completed, IntFunction<InternalCommands> added) {
         List<byte[]> forSources = sourced;
         List<LimitedCollection> toShorten = limited;
         if (forSources == null && toShorten == null) {
@@ -79,16 +83,13 @@ final class FollowUps {
         }
         sourced = null;
         limited = null;
-        if (added == null) {
-            added = new AddedCommands(services, call);
-        }
         if (completed && call.recording() && (command.flagBits() & REPEATED) != 0) {
             // What follows comes behind the command in the log. For example, a key that its source cannot get is deleted again.
             call.recordChanges();
             call.repeatNothing();
         }
         if (forSources != null && sources != null) {
-            sources.enqueue(call.caller(), command, forSources, call.store().slot(), added);
+            sources.enqueue(caller, command, forSources, call.store().slot(), added.apply(0));
         }
         // the next command on the key of a refused one shortens it
         if (toShorten != null && completed) {
@@ -96,10 +97,10 @@ final class FollowUps {
         }
     }
 
-    private static void shorten(AddedCommands commands, Command<?> command, Request request, List<LimitedCollection> collections) {
+    private static void shorten(IntFunction<InternalCommands> added, Command<?> command, Request request, List<LimitedCollection> collections) {
         try {
             for (LimitedCollection each : collections) {
-                LimitedCollections.shorten(commands, command, request, each);
+                LimitedCollections.shorten(added.apply(each.store().database()), command, request, each);
             }
         } catch (MemoryExhaustedException _) {
             // During a snapshot, removals need memory. The command itself has succeeded, and the next one on the key removes the rest.

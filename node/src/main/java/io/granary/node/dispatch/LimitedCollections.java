@@ -22,7 +22,8 @@ final class LimitedCollections {
 
     private LimitedCollections() {}
 
-    static void shorten(AddedCommands commands, Command<?> command, Request request, LimitedCollection changed) {
+    /** @param commands runs commands in the database of the collection */
+    static void shorten(InternalCommands commands, Command<?> command, Request request, LimitedCollection changed) {
         SlotStore store = changed.store();
         long record = store.find(changed.key());
         CollectionLimit limit = record == SlotStore.NONE ? null : store.notes().limit(record);
@@ -49,7 +50,7 @@ final class LimitedCollections {
         return bytes <= limit.most() ? 0 : Math.min(length - 1, Math.max(1, share));
     }
 
-    private static void remove(AddedCommands commands, ValueType type, LimitedCollection changed, long length, long count, boolean atHead) {
+    private static void remove(InternalCommands commands, ValueType type, LimitedCollection changed, long length, long count, boolean atHead) {
         String number = Long.toString(count);
         Frame reply = switch (type) {
             case LIST -> atHead ? run(commands, changed, "LTRIM", number, "-1") : run(commands, changed, "LTRIM", "0", "-" + (count + 1));
@@ -63,13 +64,13 @@ final class LimitedCollections {
         }
     }
 
-    private static Frame run(AddedCommands commands, LimitedCollection changed, String command, String... options) {
+    private static Frame run(InternalCommands commands, LimitedCollection changed, String command, String... options) {
         byte[][] arguments = new byte[2 + options.length][];
         arguments[0] = command.getBytes(StandardCharsets.US_ASCII);
         arguments[1] = changed.key();
         for (int i = 0; i < options.length; i++) {
             arguments[2 + i] = options[i].getBytes(StandardCharsets.US_ASCII);
         }
-        return commands.run(changed.store().database(), arguments);
+        return commands.run(arguments);
     }
 }

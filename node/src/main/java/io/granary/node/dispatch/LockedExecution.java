@@ -19,6 +19,8 @@ import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.memory.MemoryExhaustedException;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs commands while the locks of their keys are held, and appends their changes to the log before the locks are released. So
@@ -37,6 +39,11 @@ final class LockedExecution {
     private final Refusals refusals;
     private final LoopStatistics statistics;
     private final LongReplies longReplies = new LongReplies(Machine::availableBytes);
+    /** A field, so that a command creates no object for it. */
+    private final IntFunction<InternalCommands> addedIn = this::addedIn;
+
+    /** Created for the first change with consequences. */
+    private @Nullable AddedCommands added;
 
     /** The number of errors from commands inside the running one. The errors of EXEC itself are only those beyond this number. */
     private long errorsInside;
@@ -89,9 +96,9 @@ final class LockedExecution {
         if (call.recording()) {
             record(command, slot, completed);
         }
-        long added = reply.errors() - errors;
-        errorsInside += added;
-        return added;
+        long more = reply.errors() - errors;
+        errorsInside += more;
+        return more;
     }
 
     /**
@@ -160,12 +167,12 @@ final class LockedExecution {
                 body.run(call);
             } catch (CommandException | HeldLongException | MemoryExhaustedException | ArgumentTooLongException
                     | ReplyTooLongException | StepEndedException refusal) {
-                call.followUps().run(command, request, false);
+                call.followUps().run(call.caller(), command, request, false, addedIn);
                 throw refusal;
             } finally {
                 longReplies.end();
             }
-            call.followUps().run(command, request, true);
+            call.followUps().run(call.caller(), command, request, true, addedIn);
             call.noteReads(command);
             if ((command.flagBits() & CommandFlag.WRITE.bit()) != 0) {
                 statistics.changed(call.changes());
@@ -199,6 +206,13 @@ final class LockedExecution {
             throw services.faults().inBody(command, request, changing(unit), fault);
         }
         return false;
+    }
+
+    private InternalCommands addedIn(int database) {
+        if (added == null) {
+            added = new AddedCommands(services, call);
+        }
+        return added.in(database);
     }
 
     /** The log names the databases of standalone servers in a way that older replicas do not know. */

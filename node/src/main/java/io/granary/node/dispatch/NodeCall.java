@@ -85,7 +85,7 @@ public class NodeCall extends SlotCall {
         this.log = services.log();
         this.condition = services.condition();
         this.replicaExpiries = services.replicaExpiries();
-        this.followUps = new FollowUps(services, this);
+        this.followUps = new FollowUps(this, this::inTransaction, services.sources());
     }
 
     /** Sets what may append the changes of short commands together. */
@@ -243,12 +243,12 @@ public class NodeCall extends SlotCall {
         if (condition.replica() && !caller.trusted() && request().length(keyArg) <= Request.COPY_BYTES_MAX) {
             replicaExpiries.changed(keys, request().toBytes(keyArg));
         }
-        followUps.changed(keys, keyArg);
+        followUps.changed(caller, keys, keyArg);
     }
 
     @Override
     public void absent(int keyArg) {
-        followUps.absent(keyArg);
+        followUps.absent(caller, keyArg);
     }
 
     /** What follows from the changes of the latest command. */

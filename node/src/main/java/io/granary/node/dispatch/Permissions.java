@@ -8,10 +8,13 @@ import io.granary.node.acl.UserRules;
 import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.ClientText;
+import io.granary.node.system.Clock;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Errors;
+import io.granary.slots.keyspace.DatabaseNumbers;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -21,37 +24,41 @@ import org.jspecify.annotations.Nullable;
  */
 final class Permissions {
 
-    private final DispatchServices services;
+    private final DatabaseNumbers numbers;
+    private final CommandTable<?> table;
+    private final Clock clock;
     private final PermissionCheck check = new PermissionCheck();
 
-    Permissions(DispatchServices services) {
-        this.services = services;
+    Permissions(DatabaseNumbers numbers, CommandTable<?> table, Clock clock) {
+        this.numbers = numbers;
+        this.table = table;
+        this.clock = clock;
     }
 
     /** The number of the selected database, as the client knows it. */
     private int database(Caller caller) {
-        return services.keyspace().numbers().forClients(caller.database());
+        return numbers.forClients(caller.database());
     }
 
     private int databases(Caller caller) {
-        return services.keyspace().numbers().countAtServer(caller.database());
+        return numbers.countAtServer(caller.database());
     }
 
     /** Whether the request is denied. For the default user with its full rights this is one comparison. */
-    boolean deny(Caller caller, Command<NodeCall> command, Request request) {
+    boolean deny(Caller caller, Command<?> command, Request request) {
         UserRules rules = caller.user().rules();
         return !rules.unrestricted() && !caller.trusted()
                 && check.denial(rules, command, request, database(caller), databases(caller)) != null;
     }
 
     /** What to answer to a request that is denied; null if it is allowed. */
-    @Nullable CommandException refusal(Caller caller, Command<NodeCall> command, Request request) {
+    @Nullable CommandException refusal(Caller caller, Command<?> command, Request request) {
         Denial denial = noted(caller, command, request, caller.transaction().open() ? Context.MULTI : Context.TOPLEVEL);
         return denial == null ? null : new CommandException("NOPERM " + denial.message(caller.user().name(), command));
     }
 
     /** The error of EXEC for a queued command that the user may no longer run; null if it is allowed. */
-    @Nullable CommandException refusalInExec(Caller caller, Command<NodeCall> command, Request request) {
+    @Nullable CommandException refusalInExec(Caller caller, Command<?> command, Request request) {
         Denial denial = noted(caller, command, request, Context.MULTI);
         return denial == null ? null : new CommandException(
                 "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. This command is no"
@@ -64,19 +71,19 @@ final class Permissions {
     }
 
     /** The error that a script gets for a command that its client may not run; null if it is allowed. */
-    @Nullable CommandException refusalInScript(Caller caller, Command<NodeCall> command, Request request) {
+    @Nullable CommandException refusalInScript(Caller caller, Command<?> command, Request request) {
         Denial denial = noted(caller, command, request, Context.LUA);
         return denial == null ? null : Errors.err(
                 "ACL failure in script: " + denial.message(caller.user().name(), command));
     }
 
-    private @Nullable Denial noted(Caller caller, Command<NodeCall> command, Request request, Context context) {
+    private @Nullable Denial noted(Caller caller, Command<?> command, Request request, Context context) {
         UserRules rules = caller.user().rules();
         Denial denial = caller.trusted() ? null : check.denial(rules, command, request, database(caller), databases(caller));
         if (denial != null && caller instanceof ClientSession session) {
             session.registry().users().log().add(
                     new AclLog.Event(denial.reason(), context, denial.object(command, request), caller.user().name()),
-                    ClientText.of(session), services.clock().unixMs());
+                    ClientText.of(session), clock.unixMs());
         }
         return denial;
     }
@@ -85,13 +92,13 @@ final class Permissions {
     boolean allowWithAllKeys(Caller caller, Request request) {
         return caller.trusted()
                 || check.allowsWithAllKeys(
-                        caller.user().rules(), services.table().find(request), request, database(caller), databases(caller));
+                        caller.user().rules(), table.find(request), request, database(caller), databases(caller));
     }
 
     /** Whether the user may run the command and, besides, read all keys with these prefixes, and also write them if {@code written}. */
     boolean allowWithPrefixes(Caller caller, Request request, List<String> prefixes, boolean written) {
         return caller.trusted()
                 || check.allowsWithPrefixes(
-                        caller.user().rules(), services.table().find(request), request, database(caller), databases(caller), prefixes, written);
+                        caller.user().rules(), table.find(request), request, database(caller), databases(caller), prefixes, written);
     }
 }

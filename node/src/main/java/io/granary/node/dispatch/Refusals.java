@@ -85,7 +85,7 @@ final class Refusals {
         }
         ClusterIndexes all = services.clusterIndexes(session, unit.command(), unit.request());
         if (all != null) {
-            Permissions permissions = new Permissions(services);
+            Permissions permissions = services.newPermissions();
             try {
                 all.answer(session, unit.command(), unit.request(),
                         (prefixes, written) -> permissions.allowWithPrefixes(caller, unit.request(), prefixes, written));

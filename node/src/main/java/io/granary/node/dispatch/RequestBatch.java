@@ -59,10 +59,10 @@ final class RequestBatch {
     private int count;
     private int decodedTo;
 
-    RequestBatch(DispatchServices services, Router router) {
-        this.condition = services.condition();
-        this.table = services.table();
-        this.keyspace = services.keyspace();
+    RequestBatch(Keyspace keyspace, CommandTable<NodeCall> table, NodeCondition condition, Router router) {
+        this.condition = condition;
+        this.table = table;
+        this.keyspace = keyspace;
         this.router = router;
         this.recordPrefetch = new RecordPrefetch(keyspace, SIZE);
         for (int i = 0; i < SIZE; i++) {

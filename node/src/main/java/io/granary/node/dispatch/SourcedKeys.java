@@ -46,7 +46,11 @@ public interface SourcedKeys {
     /** Notes a change that a client has made before: it comes from the primary of this node or from a file. */
     void noteRepeated(Request request, int keyArg);
 
-    /** Adds changed keys to the queues of their sources. The changes of the queues are a part of the client's command. */
+    /**
+     * Adds changed keys to the queues of their sources. The changes of the queues are a part of the client's command.
+     *
+     * @param commands runs commands in database 0
+     */
     void enqueue(Caller caller, Command<?> command, List<byte[]> keys, int slot, InternalCommands commands);
 
     /**

@@ -77,7 +77,7 @@ public final class StreamApplication implements AppliedStream {
         this.buffers = buffers;
         this.execution = execution;
         this.admission = admission;
-        this.batch = new RequestBatch(services, router);
+        this.batch = new RequestBatch(keyspace, services.table(), services.condition(), router);
         this.reply = buffers.writer();
         this.replies = buffers.replies();
         this.caller = caller;

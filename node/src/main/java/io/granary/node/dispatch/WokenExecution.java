@@ -44,7 +44,7 @@ public final class WokenExecution {
         this.log = services.log();
         this.replies = new ReplyBuffer(allocator);
         ReplyWriter reply = new ReplyWriter(replies);
-        this.permissions = new Permissions(services);
+        this.permissions = services.newPermissions();
         this.call = new WokenCall(services, permissions, reply, random);
         this.refusals = new Refusals(services, reply, statistics);
         this.locked = new LockedExecution(services, reply, replies, call, refusals, statistics);

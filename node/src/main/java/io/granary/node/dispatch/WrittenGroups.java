@@ -8,6 +8,7 @@ import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeyVisitor;
 import io.granary.slots.keyspace.DatabaseNumbers;
+import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.MemoryGroups;
 
 /** Finds the memory groups of the keys that a unit may change. It creates no object for a single command. */
@@ -25,10 +26,10 @@ final class WrittenGroups implements KeyVisitor {
     private int database;
     private long found;
 
-    WrittenGroups(DispatchServices services) {
-        groups = services.keyspace().groups();
-        numbers = services.keyspace().numbers();
-        table = services.table();
+    WrittenGroups(Keyspace keyspace, CommandTable<NodeCall> table) {
+        this.groups = keyspace.groups();
+        this.numbers = keyspace.numbers();
+        this.table = table;
     }
 
     /** The numbers of the groups as bits. */
