@@ -90,7 +90,9 @@
     <!-- What every JVM that runs Granary code is started with; the launchers in bin/ pass the same. -->
     <granary.jvm>-XX:+UseCompactObjectHeaders --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.netty.tryReflectionSetAccessible=true -Dio.netty.jfr.enabled=false --add-opens=java.base/java.nio=ALL-UNNAMED --add-exports=java.base/jdk.internal.vm=ALL-UNNAMED</granary.jvm>
     <granary.test.heap>1g</granary.test.heap>
-    <granary.test.forks>3</granary.test.forks>
+    <granary.test.forks>4</granary.test.forks>
+    <!-- For tests that keep the cores busy. Each further JVM would only compile the same code again. -->
+    <granary.test.busy-forks>3</granary.test.busy-forks>
     <!-- Most code of a test runs for a moment. The second compiler would take longer to compile it than it saves. -->
     <granary.test.compiler>-XX:TieredStopAtLevel=1</granary.test.compiler>
     <!-- For long calculations: the second compiler, for code that runs 20 times as often as it would usually wait for. -->
@@ -430,7 +432,7 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>${granary.jvm} ${granary.test.compiler} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
-            <!-- Test classes run in three JVMs side by side: most tests wait for sockets and timeouts. -->
+            <!-- Test classes run in several JVMs side by side: most tests wait for sockets and timeouts. -->
             <forkCount>${granary.test.forks}</forkCount>
             <groups>${groups}</groups>
             <excludedGroups>${excludedGroups}</excludedGroups>
@@ -728,6 +730,7 @@
       <properties>
         <granary.test.heap>6g</granary.test.heap>
         <granary.test.forks>1</granary.test.forks>
+        <granary.test.busy-forks>1</granary.test.busy-forks>
         <granary.test.compiler>-XX:+TieredCompilation</granary.test.compiler>
         <granary.test.late-compiler>-XX:+TieredCompilation</granary.test.late-compiler>
         <groups>soak</groups>

@@ -15,6 +15,7 @@
   <properties>
     <!-- Random trials of large collections run for long enough to be optimized. -->
     <granary.test.compiler>${granary.test.late-compiler}</granary.test.compiler>
+    <granary.test.forks>${granary.test.busy-forks}</granary.test.forks>
   </properties>
 
   <dependencies>

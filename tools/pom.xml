@@ -102,6 +102,7 @@
             <phase>integration-test</phase>
             <goals><goal>test</goal></goals>
             <configuration>
+              <forkCount>${granary.test.busy-forks}</forkCount>
               <groups>docker,distribution</groups>
               <systemPropertyVariables><granary.dist>${granary.dist}</granary.dist></systemPropertyVariables>
               <excludedGroups>soak</excludedGroups>

@@ -13,8 +13,8 @@ import java.nio.file.attribute.PosixFilePermissions;
  */
 public final class TestLauncher {
 
-    /** Nodes that live for seconds compile less: only with the first compiler, and after 128 calls as by default instead of 32. */
-    public static final String SHORT_LIFE = "-XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=7";
+    /** Nodes that live for seconds compile less: only with the first compiler, and as if there had been no training run. */
+    public static final String SHORT_LIFE = "-XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=7 -XX:-AOTReplayTraining";
 
     private TestLauncher() {}
 
