@@ -144,9 +144,9 @@ final class StandaloneJobs implements AutoCloseable {
         histories.computeIfAbsent(job, _ -> new ConcurrentLinkedQueue<>()).add(millis() + " ms: " + event);
     }
 
-    /** The owner of the server is about to be killed. */
-    void killing(Object owner) {
-        note("kill " + owner);
+    /** A node is about to end, so each client may lose its connection once. */
+    void killing(Object node) {
+        note("kill " + node);
         kills = kills + 1;
     }
 

@@ -62,7 +62,7 @@ class UpgradeStoryTest extends ClusterStories {
                 StandaloneJobs jobs = StandaloneJobs.start(List.of(server))) {
             for (TrialNode former : cluster.primaries()) {
                 TrialNode replica = cluster.replicaOf(former);
-                upgrade(replica);
+                upgrade(replica, jobs);
                 handOver(former, seed);
                 awaitJobs(jobs);
                 moveSamples();
@@ -74,7 +74,7 @@ class UpgradeStoryTest extends ClusterStories {
                     handOver(former, seed);
                 }
                 assertThat(cluster.ownerOf(former)).isSameAs(replica);
-                upgrade(former);
+                upgrade(former, jobs);
             }
             assertThat(load.refusals()).as("seed %d", seed).isEmpty();
             assertThat(jobs.finish()).isEmpty();
@@ -87,7 +87,9 @@ class UpgradeStoryTest extends ClusterStories {
         assertThat(samplesOf(owners.of(SLOT_OF_SAMPLES))).isEqualTo(samples);
     }
 
-    private void upgrade(TrialNode node) throws IOException {
+    private void upgrade(TrialNode node, StandaloneJobs jobs) throws IOException {
+        // all nodes share the port of the standalone server, so some clients are connected to this one
+        jobs.killing(node);
         node.stop();
         node.startAs(present);
         cluster.awaitSettled();
