@@ -13,6 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All data of a node and the history that they belong to: the replication IDs, and whether the data are complete.
@@ -38,7 +39,7 @@ public final class Dataset {
      * The replication ID and offset of the file that this primary was started with. Null if there was no such file, or once this
      * node has become a replica.
      */
-    private ReplicationPoint begunAt;
+    private @Nullable ReplicationPoint begunAt;
 
     /** @param ids random names for histories, 40 hexadecimal digits each */
     Dataset(
@@ -102,7 +103,7 @@ public final class Dataset {
      * Continues the history of the node's files, if the files name one. So a replica can continue with a partial sync, and so can
      * the replicas of a primary, as in Redis 7.
      */
-    void restore(ReplicationPoint point, boolean replica) {
+    void restore(@Nullable ReplicationPoint point, boolean replica) {
         if (point == null) {
             if (history.hasHistory()) {
                 history.giveUp(ids.get());
@@ -125,11 +126,12 @@ public final class Dataset {
      */
     boolean demoted() {
         // if the history was given up in the meantime, it has other changes before this offset, and does not contain all of them
-        boolean unchanged = begunAt != null && history.offset() == begunAt.offset()
-                && history.ids().previousId().equals(begunAt.id());
-        if (unchanged) {
-            history.follow(ReplicationIds.of(begunAt.id()));
-            select(begunAt.database());
+        ReplicationPoint file = begunAt;
+        boolean unchanged = false;
+        if (file != null && history.offset() == file.offset() && history.ids().previousId().equals(file.id())) {
+            unchanged = true;
+            history.follow(ReplicationIds.of(file.id()));
+            select(file.database());
         } else if (history.hasHistory()) {
             log.notice("Before turning into a replica, using my own master parameters to synthesize a cached master: I may"
                     + " be able to synchronize with the new master with just a partial transfer.");
@@ -194,14 +196,14 @@ public final class Dataset {
     private void empty() {
         synced = false;
         history.giveUp(ids.get());
-        keyspace.replaceBy(keyspace.shadow(), clock.unixMs());
+        keyspace.replaceBy(keyspace.successor(), clock.unixMs());
     }
 
     /**
      * A partial sync was accepted: the stream continues at this node's offset, if the link is still the current one. {@code newId}
      * is null if the replication ID stays the same.
      */
-    boolean goesOn(BooleanSupplier current, String newId) {
+    boolean goesOn(BooleanSupplier current, @Nullable String newId) {
         keyspace.lockAll();
         try {
             if (!current.getAsBoolean()) {

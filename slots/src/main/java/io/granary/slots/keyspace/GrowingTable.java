@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Keys that come back after a flush</b> arrive in the order of their former positions: from an undo, or from a backup. They would
  * all belong in the first buckets of the small table, and the time to add them would grow with the square of their number. So a flush
- * gives the table another order.
+ * gives a large table another order.
  *
  * <p><b>The empty table</b> is a cache line of zeros at the beginning of the region. It makes special cases for empty stores
  * unnecessary.
@@ -73,6 +73,9 @@ abstract sealed class GrowingTable permits SlotTable {
     /** Whether searches in the new table pass many full buckets. */
     private boolean crowded;
 
+    /** Whether the table has been large since its order last changed. */
+    private boolean wasLarge;
+
     /** How many entries are removed before the table looks again whether it can shrink. */
     private int removalsToLook;
 
@@ -84,7 +87,7 @@ abstract sealed class GrowingTable permits SlotTable {
         this.slot = slot;
         this.heap = heap;
         this.keyHash = keyHash;
-        this.order = keyHash.order();
+        this.order = database.order(slot);
         this.memory = heap.memory().segment();
         this.shift = heap.memory().referenceShift();
     }
@@ -267,6 +270,7 @@ abstract sealed class GrowingTable permits SlotTable {
         base = newBase;
         buckets = newBuckets;
         crowded = false;
+        wasLarge |= newBuckets > AT_ONCE;
         removalsToLook = 0;
         if (oldBase == EMPTY_BASE) {
             return;
@@ -408,6 +412,11 @@ abstract sealed class GrowingTable permits SlotTable {
      * were no entries.
      */
     final @Nullable DetachedTable detach(RemovedTrees trees) {
+        // also if the keys were deleted one by one before
+        if (wasLarge) {
+            wasLarge = false;
+            order = database.reorder(slot);
+        }
         if (base == EMPTY_BASE) {
             return null;
         }
@@ -417,7 +426,6 @@ abstract sealed class GrowingTable permits SlotTable {
         base = EMPTY_BASE;
         buckets = 1;
         move = null;
-        order = KeyHash.nextOrder(order);
         return detached;
     }
 }

@@ -402,6 +402,15 @@ public final class Keyspace implements AutoCloseable {
         return new Shadow(this, groups.version(), emptyDatabases(databases.length));
     }
 
+    /** A {@link #shadow} for {@link #replaceBy}. Its keys have their present positions, so a scan can go on behind the replacement. */
+    public Shadow successor() {
+        Database[] made = emptyDatabases(databases.length);
+        for (int i = 0; i < made.length; i++) {
+            made[i].orderAs(databases[i]);
+        }
+        return new Shadow(this, groups.version(), made);
+    }
+
     /**
      * Replaces the databases with those of a complete shadow, and notifies clients that watch a key which existed before or
      * exists now. The caller holds all locks. {@link #reclaim} frees the old records, also those of earlier flushes.
