@@ -25,6 +25,11 @@ class ClientEvictionTest {
         return Pattern.compile(" name=(\\w+)").matcher(operator.ask("CLIENT", "LIST").text()).results().map(found -> found.group(1)).toList();
     }
 
+    private static long receivedBytes(Connection operator) {
+        return Pattern.compile(" qbuf=(\\d+)").matcher(operator.ask("CLIENT", "LIST").text()).results()
+                .mapToLong(found -> Long.parseLong(found.group(1))).sum();
+    }
+
     private static long evicted(Connection operator) {
         return InfoText.of(operator, "stats").number("evicted_clients");
     }
@@ -42,18 +47,20 @@ class ClientEvictionTest {
         }
     }
 
+    /** A buffer is up to twice as large as its content. The sizes here give the same result in every case. */
     @Test
     void thoseWithTheLargestBuffersGoFirstButNotProtectedOnes() {
         try (TestNode node = TestNode.start(); Connection operator = node.connect();
-                Wire kept = Wire.to(node); Wire _ = waiting(node, "first", MB); Wire _ = waiting(node, "second", 3 * MB);
-                Wire _ = waiting(node, "third", 5 * MB)) {
+                Wire kept = Wire.to(node); Wire _ = waiting(node, "first", MB / 2); Wire _ = waiting(node, "second", 2 * MB);
+                Wire _ = waiting(node, "third", 6 * MB)) {
             kept.ask("CLIENT", "NO-EVICT", "ON");
             kept.ask("CLIENT", "SETNAME", "kept");
-            kept.send("*2\r\n$4\r\nECHO\r\n$" + 10 * MB + "\r\n" + "x".repeat(5 * MB));
-            await().until(() -> InfoText.of(operator, "memory").number("mem_clients_normal") >= 14L * MB);
+            kept.send("*2\r\n$4\r\nECHO\r\n$" + 10 * MB + "\r\n" + "x".repeat(6 * MB));
+            await().until(() -> receivedBytes(operator) >= 14L * MB + MB / 2);
+            assertThat(InfoText.of(operator, "memory").number("mem_clients_normal")).isGreaterThan(14L * MB);
             assertThat(names(operator)).containsExactly("kept", "first", "second", "third");
 
-            operator.ask("CONFIG", "SET", "maxmemory-clients", "7mb");
+            operator.ask("CONFIG", "SET", "maxmemory-clients", "5500kb");
 
             await().until(() -> evicted(operator) > 0);
             assertThat(names(operator)).containsExactly("kept", "first", "second");
