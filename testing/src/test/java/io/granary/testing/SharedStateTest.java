@@ -11,6 +11,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.exceptions.JedisDataException;
+import redis.clients.jedis.resps.LibraryInfo;
 
 /** Users, functions and settings that are changed on two nodes while the network between them is cut. */
 @GranaryTest(primaries = 3, replicasEach = 0, directives = {"--cluster-shared", "users functions settings", "--cluster-node-timeout", "2000"})
@@ -43,6 +45,17 @@ class SharedStateTest {
         return "#!lua name=" + name + "\nredis.register_function('" + function + "', function() return '" + result + "' end)";
     }
 
+    /** The write lease of the node may end while the command runs. Then the library is loaded, but the reply is UNCONFIRMED. */
+    private static void loadOnIsolated(EmbeddedNode node, String library) {
+        try {
+            on(node, client -> client.functionLoadReplace(library));
+        } catch (JedisDataException reply) {
+            assertThat(reply).hasMessageStartingWith("UNCONFIRMED");
+        }
+        List<LibraryInfo> loaded = on(node, Jedis::functionListWithCode);
+        assertThat(loaded).extracting(LibraryInfo::getLibraryCode).contains(library);
+    }
+
     /** What a node has: its users, its libraries, and one setting. */
     private static List<Object> state(EmbeddedNode node) {
         return on(node, client -> {
@@ -69,8 +82,8 @@ class SharedStateTest {
         cluster.isolate(one);
         on(one, client -> client.aclSetUser("alice", "+set"));
         on(one, client -> client.aclSetUser("left", "on", ">left"));
-        on(one, client -> client.functionLoadReplace(library("common", "common", "left")));
-        on(one, client -> client.functionLoad(library("leftlib", "clash", "left")));
+        loadOnIsolated(one, library("common", "common", "left"));
+        loadOnIsolated(one, library("leftlib", "clash", "left"));
         on(one, client -> client.configSet("maxmemory-policy", "allkeys-lfu"));
         on(other, client -> client.aclSetUser("alice", "resetpass", ">later"));
         on(other, client -> client.aclDelUser("gone"));
