@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** {@code maxmemory-clients}: the clients with the largest buffers go if all together need too much memory. */
+/**
+ * {@code maxmemory-clients}: the clients with the largest buffers go if all together need too much memory. A buffer is up to twice as large as
+ * its content. The sizes here give the same result in every case.
+ */
 class ClientEvictionTest {
 
     private static final int MB = 1 << 20;
@@ -37,17 +40,16 @@ class ClientEvictionTest {
     @Test
     void aRequestThatExceedsTheLimitAloneEndsItsClient() {
         try (TestNode node = TestNode.start("--maxmemory-clients", "2mb"); Connection operator = node.connect();
-                Wire small = waiting(node, "small", MB / 2); Wire _ = waiting(node, "large", 3 * MB)) {
+                Wire small = waiting(node, "small", MB / 4); Wire _ = waiting(node, "large", 3 * MB)) {
             await().until(() -> evicted(operator) == 1);
             assertThat(names(operator)).containsExactly("small");
-            small.send("x".repeat(MB / 2));
+            small.send("x".repeat(MB / 4));
             assertThat(operator.ask("PING").text()).isEqualTo("PONG");
             operator.ask("CONFIG", "RESETSTAT");
             assertThat(evicted(operator)).isZero();
         }
     }
 
-    /** A buffer is up to twice as large as its content. The sizes here give the same result in every case. */
     @Test
     void thoseWithTheLargestBuffersGoFirstButNotProtectedOnes() {
         try (TestNode node = TestNode.start(); Connection operator = node.connect();
@@ -70,7 +72,7 @@ class ClientEvictionTest {
     @Test
     void aPercentageIsOneOfMaxmemory() {
         try (TestNode node = TestNode.start("--maxmemory", "100mb", "--maxmemory-clients", "2%"); Connection operator = node.connect();
-                Wire _ = waiting(node, "small", MB); Wire _ = waiting(node, "large", 5 * MB / 2)) {
+                Wire _ = waiting(node, "small", MB / 4); Wire _ = waiting(node, "large", 5 * MB / 2)) {
             await().until(() -> evicted(operator) == 1);
             assertThat(names(operator)).containsExactly("small");
         }
