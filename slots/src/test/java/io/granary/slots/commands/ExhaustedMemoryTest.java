@@ -8,7 +8,6 @@ import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
 import io.granary.slots.keyspace.SnapshotWalk;
 import io.granary.slots.memory.Heap;
-import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.transcript.InProcess;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -40,25 +39,6 @@ class ExhaustedMemoryTest {
 
     private static List<String> expiries(InProcess server, String command, String word) {
         return server.ask(command + " k " + word + " " + ELEMENTS + " " + all("")).items().stream().map(Frame::text).toList();
-    }
-
-    private static List<Long> takeAll(Heap heap) {
-        List<Long> taken = new ArrayList<>();
-        for (long bytes = 1L << 31; bytes >= Long.BYTES; bytes = smaller(bytes)) {
-            try {
-                while (true) {
-                    taken.add(heap.allocate(bytes));
-                }
-            } catch (MemoryExhaustedException _) {
-                // smaller pieces may be left
-            }
-        }
-        return taken;
-    }
-
-    /** A heap has cells for every multiple of 8 bytes up to 256, and then eight sizes for each doubling. */
-    private static long smaller(long bytes) {
-        return bytes > 1 << 16 ? bytes / 2 : bytes - (bytes > 1 << 8 ? Long.highestOneBit(bytes - 1) / 8 : Long.BYTES);
     }
 
     @ParameterizedTest
@@ -104,7 +84,7 @@ class ExhaustedMemoryTest {
         server.ask(before);
         Heap heap = server.keyspace().store(0, 0).heap();
         List<Long> room = IntStream.range(0, pages).mapToObj(_ -> heap.allocate(PAGE_BYTES)).toList();
-        List<Long> ballast = takeAll(heap);
+        List<Long> ballast = Ballast.takeAll(heap);
         room.forEach(heap::free);
         Frame reply = server.ask(command);
         ballast.forEach(heap::free);
@@ -231,7 +211,7 @@ class ExhaustedMemoryTest {
                 room.add(heap.allocate(bytes));
             }
         }
-        List<Long> ballast = takeAll(heap);
+        List<Long> ballast = Ballast.takeAll(heap);
         room.forEach(heap::free);
         boolean done = !server.ask("SETBIT k 70000 1").isError();
         ballast.forEach(heap::free);
@@ -313,7 +293,7 @@ class ExhaustedMemoryTest {
             server.record();
             Heap heap = server.keyspace().store(0, 0).heap();
             List<Long> room = List.of(heap.allocate(1 << 4), heap.allocate(3 << 3));
-            List<Long> ballast = takeAll(heap);
+            List<Long> ballast = Ballast.takeAll(heap);
             room.forEach(heap::free);
             assertThat(server.ask(command).text()).startsWith("OOM");
             ballast.forEach(heap::free);

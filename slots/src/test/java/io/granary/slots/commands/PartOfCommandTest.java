@@ -8,7 +8,6 @@ import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
 import io.granary.slots.keyspace.SnapshotWalk;
 import io.granary.slots.memory.Heap;
-import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.transcript.InProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -145,12 +144,12 @@ class PartOfCommandTest {
         }
         Heap heap = server.keyspace().store(0, 0).heap();
         List<Long> room = new ArrayList<>();
-        for (long bytes = largest; bytes >= Long.BYTES; bytes = smaller(bytes)) {
+        for (long bytes = largest; bytes >= Long.BYTES; bytes = Ballast.smaller(bytes)) {
             for (int i = 0; i < cells; i++) {
                 room.add(heap.allocate(bytes));
             }
         }
-        List<Long> ballast = takeAll(heap);
+        List<Long> ballast = Ballast.takeAll(heap);
         room.forEach(heap::free);
         Frame reply = server.ask(expand(row.command()));
         ballast.forEach(heap::free);
@@ -158,24 +157,5 @@ class PartOfCommandTest {
             snapshot.abort();
         }
         return reply;
-    }
-
-    private static List<Long> takeAll(Heap heap) {
-        List<Long> taken = new ArrayList<>();
-        for (long bytes = 1L << 31; bytes >= Long.BYTES; bytes = smaller(bytes)) {
-            try {
-                while (true) {
-                    taken.add(heap.allocate(bytes));
-                }
-            } catch (MemoryExhaustedException _) {
-                // smaller pieces may be left
-            }
-        }
-        return taken;
-    }
-
-    /** A heap has cells for every multiple of 8 bytes up to 256, and then eight sizes for each doubling. */
-    private static long smaller(long bytes) {
-        return bytes > 1 << 16 ? bytes / 2 : bytes - (bytes > 1 << 8 ? Long.highestOneBit(bytes - 1) / 8 : Long.BYTES);
     }
 }
