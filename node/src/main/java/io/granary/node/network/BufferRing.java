@@ -1,12 +1,12 @@
 package io.granary.node.network;
 
+import io.granary.node.system.UringHandler;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.uring.IoUring;
 import io.netty.channel.uring.IoUringBufferRingConfig;
 import io.netty.channel.uring.IoUringChannelOption;
 import io.netty.channel.uring.IoUringFixedBufferRingAllocator;
-import io.netty.channel.uring.IoUringIoHandler;
 import io.netty.channel.uring.IoUringIoHandlerConfig;
 
 /**
@@ -23,7 +23,7 @@ final class BufferRing {
 
     static IoHandlerFactory ioHandlerFactory() {
         IoUringIoHandlerConfig config = new IoUringIoHandlerConfig();
-        return IoUringIoHandler.newFactory(!IoUring.isRegisterBufferRingSupported() ? config
+        return UringHandler.factory(!IoUring.isRegisterBufferRingSupported() ? config
                 : config.setBufferRingConfig(IoUringBufferRingConfig.builder()
                         .bufferGroupId(ID).bufferRingSize(BUFFERS).batchSize(BUFFERS / 2)
                         .allocator(new IoUringFixedBufferRingAllocator(BUFFER_BYTES)).build()));

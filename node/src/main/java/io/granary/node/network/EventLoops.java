@@ -229,8 +229,7 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /**
-     * Ends event loops. With io_uring, Netty sometimes waits for ever for an event that the kernel has reported already. Such a thread does not
-     * keep the process from ending.
+     * Ends event loops. A thread that is stuck does not keep the process from ending.
      *
      * @return whether all their threads have ended
      */

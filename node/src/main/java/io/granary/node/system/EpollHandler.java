@@ -2,7 +2,6 @@ package io.granary.node.system;
 
 import io.netty.channel.IoHandle;
 import io.netty.channel.IoHandler;
-import io.netty.channel.IoHandlerContext;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.IoOps;
 import io.netty.channel.IoRegistration;
@@ -17,12 +16,10 @@ import io.netty.channel.epoll.EpollIoOps;
  * with ENOENT, and the connection is closed. This happens if a client closes its side while the node does not read from it. So this
  * class registers such a socket anew. Netty adds it to epoll as soon as it waits for an event.
  */
-public final class EpollHandler implements IoHandler {
-
-    private final IoHandler epoll;
+public final class EpollHandler extends ForwardingHandler {
 
     private EpollHandler(IoHandler epoll) {
-        this.epoll = epoll;
+        super(epoll);
     }
 
     /** As {@link EpollIoHandler#newFactory(int, SelectStrategyFactory)}, without a limit of events. */
@@ -39,7 +36,7 @@ public final class EpollHandler implements IoHandler {
 
         Registration(IoHandle socket) throws Exception {
             this.socket = socket;
-            this.current = epoll.register(socket);
+            this.current = netty.register(socket);
         }
 
         @Override
@@ -49,7 +46,7 @@ public final class EpollHandler implements IoHandler {
             }
             if (current.cancel()) {
                 try {
-                    current = epoll.register(socket);
+                    current = netty.register(socket);
                 } catch (Exception e) {
                     throw new IllegalStateException("a socket that pauses could not be registered", e);
                 }
@@ -77,35 +74,5 @@ public final class EpollHandler implements IoHandler {
     @Override
     public IoRegistration register(IoHandle socket) throws Exception {
         return new Registration(socket);
-    }
-
-    @Override
-    public void initialize() {
-        epoll.initialize();
-    }
-
-    @Override
-    public int run(IoHandlerContext context) {
-        return epoll.run(context);
-    }
-
-    @Override
-    public void prepareToDestroy() {
-        epoll.prepareToDestroy();
-    }
-
-    @Override
-    public void destroy() {
-        epoll.destroy();
-    }
-
-    @Override
-    public void wakeup() {
-        epoll.wakeup();
-    }
-
-    @Override
-    public boolean isCompatible(Class<? extends IoHandle> type) {
-        return epoll.isCompatible(type);
     }
 }

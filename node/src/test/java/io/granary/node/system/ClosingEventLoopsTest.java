@@ -1,31 +1,55 @@
 package io.granary.node.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.uring.IoUring;
+import io.netty.channel.uring.IoUringIoHandlerConfig;
+import io.netty.channel.uring.IoUringServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ClosingEventLoopsTest {
 
     private static final int TIMEOUT_MS = 10_000;
+    private static final int URING_ROUNDS = 300;
 
     /** Some of these turns are the last ones of Netty's own event loops. */
     @RepeatedTest(20)
     void anEventLoopThatEndsDuringATaskClosesItsSockets() throws Exception {
-        EventLoopGroup loops = new ClosingEventLoops(1, new DefaultThreadFactory("loops", true), NioIoHandler.newFactory());
+        endWithOpenSocket(NioIoHandler.newFactory(), NioServerSocketChannel.class, true);
+    }
+
+    /** Without {@link UringHandler}, some of these event loops never end, or the JVM aborts because of a damaged native heap. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void eventLoopsWithIoUringEndAndCloseTheirSockets(boolean duringTask) throws Exception {
+        assumeTrue(IoUring.isAvailable(), "io_uring is not available");
+        for (int i = 0; i < URING_ROUNDS; i++) {
+            endWithOpenSocket(UringHandler.factory(new IoUringIoHandlerConfig()), IoUringServerSocketChannel.class, duringTask);
+        }
+    }
+
+    private static void endWithOpenSocket(IoHandlerFactory transport, Class<? extends ServerChannel> type, boolean duringTask) throws Exception {
+        EventLoopGroup loops = new ClosingEventLoops(1, new DefaultThreadFactory("loops", true), transport);
         CompletableFuture<Channel> accepted = new CompletableFuture<>();
-        Channel listener = new ServerBootstrap().group(loops).channel(NioServerSocketChannel.class)
+        Channel listener = new ServerBootstrap().group(loops).channel(type)
                 .childHandler(new ChannelInboundHandlerAdapter() {
                     @Override
                     public void channelActive(ChannelHandlerContext context) {
@@ -35,7 +59,9 @@ class ClosingEventLoopsTest {
         try (Socket client = new Socket()) {
             client.connect(listener.localAddress(), TIMEOUT_MS);
             client.setSoTimeout(TIMEOUT_MS);
-            accepted.get(TIMEOUT_MS, TimeUnit.MILLISECONDS).eventLoop().execute(() -> loops.shutdownGracefully(0, 2, TimeUnit.SECONDS));
+            Executor loop = accepted.get(TIMEOUT_MS, TimeUnit.MILLISECONDS).eventLoop();
+            Executor ender = duringTask ? loop : Runnable::run;
+            ender.execute(() -> loops.shutdownGracefully(0, 2, TimeUnit.SECONDS));
 
             assertThat(client.getInputStream().read()).isEqualTo(-1);
             assertThat(loops.awaitTermination(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isTrue();
