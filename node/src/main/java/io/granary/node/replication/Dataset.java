@@ -196,7 +196,7 @@ public final class Dataset {
     private void empty() {
         synced = false;
         history.giveUp(ids.get());
-        keyspace.replaceBy(keyspace.successor(), clock.unixMs());
+        keyspace.replaceBy(keyspace.shadow(), clock.unixMs());
     }
 
     /**

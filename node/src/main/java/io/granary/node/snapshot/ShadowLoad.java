@@ -69,7 +69,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         this.skipped = skipped;
         this.onEnd = onEnd;
         keyspace = services.keyspace();
-        shadow = keyspace.successor();
+        shadow = keyspace.shadow();
         expected = new long[keyspace.databases()];
         startedMs = services.clock().unixMs();
         policy = services.policy();

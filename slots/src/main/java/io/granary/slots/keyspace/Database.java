@@ -4,8 +4,6 @@ import io.granary.slots.tree.RemovedTrees;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** One database: the stores of its slots, which are created on first use, and the numbers of their keys. */
@@ -17,7 +15,7 @@ final class Database {
     final MemoryGroups groups;
     /** One for each heap. The slots that share a heap share its entry. */
     private final RemovedTrees[] removedTrees;
-    private final KeyHash keyHash;
+    final KeyHash keyHash;
 
     /** The number of slots of the keyspace. */
     private final int slots;
@@ -57,9 +55,6 @@ final class Database {
      */
     private boolean keysExpire;
     private boolean fieldsExpire;
-
-    /** The order of positions in each slot in which it is no longer that of {@link #keyHash}. Written with the slot's lock held. */
-    private final Map<Integer, Long> orders = new ConcurrentHashMap<>();
 
     /** This database's part in the running snapshot, or null. Written with all locks held, read with any slot's lock held. */
     @Nullable SnapshotPart snapshot;
@@ -119,23 +114,6 @@ final class Database {
     SlotStore store(int slot) {
         SlotStore store = storeIfPresent(slot);
         return store != null ? store : make(slot);
-    }
-
-    /** The order of positions in the table of a slot. */
-    long order(int slot) {
-        return orders.getOrDefault(slot, keyHash.order());
-    }
-
-    /** Chooses another order for a table that becomes empty, and returns it. */
-    long reorder(int slot) {
-        long next = KeyHash.nextOrder(order(slot));
-        orders.put(slot, next);
-        return next;
-    }
-
-    /** Takes the orders of the database that this one will replace. This one has no stores yet. */
-    void orderAs(Database former) {
-        orders.putAll(former.orders);
     }
 
     private SlotStore make(int slot) {

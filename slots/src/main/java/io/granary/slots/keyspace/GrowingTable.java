@@ -23,12 +23,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Keys that are removed in the order of positions.</b> Programs delete what SCAN returns, MIGRATE and expiry do the same, and all of
  * them begin with the first positions. The remaining keys then belong in the last buckets. In a smaller table they would fill these, and
- * pass thousands of full buckets to find room. So a large table shrinks only if its keys are spread evenly ({@link Spread}). It grows
- * early if many keys have passed the same bucket.
+ * pass thousands of full buckets to find room. So a large table shrinks only if its keys are spread evenly ({@link Spread}).
  *
- * <p><b>Keys that come back after a flush</b> arrive in the order of their former positions: from an undo, or from a backup. They would
- * all belong in the first buckets of the small table, and the time to add them would grow with the square of their number. So a flush
- * gives a large table another order.
+ * <p><b>Keys that are added in the order of positions</b> come from an undo, or from a backup of the same process. They all belong in a few
+ * buckets of a small table. So a table is <i>crowded</i> if many keys have passed the same bucket. It then grows early, and each new entry
+ * moves many buckets. At the usual pace, the time to add the keys would grow with the square of their number.
  *
  * <p><b>The empty table</b> is a cache line of zeros at the beginning of the region. It makes special cases for empty stores
  * unnecessary.
@@ -41,6 +40,10 @@ abstract sealed class GrowingTable permits SlotTable {
     private static final long EMPTY_BASE = 0;
     private static final int AT_ONCE = 1024;
     private static final int MOVED_PER_WRITE = 2;
+
+    /** The work that a new entry does for an urgent move: buckets that are read, and keys that are hashed. */
+    private static final int URGENT_WORK = 1024;
+
     private static final int RELEASE_BUCKETS = (2 << 20) / Bucket.BYTES;
 
     /** With so few entries, no search is long. */
@@ -58,9 +61,7 @@ abstract sealed class GrowingTable permits SlotTable {
     final Heap heap;
     final KeyHash keyHash;
     private final int shift;
-
-    /** See {@link KeyHash#order()}. It changes only while the table is empty. */
-    private long order;
+    private final long order;
 
     /** The address and the number of buckets of the table that new entries go to. */
     long base = EMPTY_BASE;
@@ -73,9 +74,6 @@ abstract sealed class GrowingTable permits SlotTable {
     /** Whether searches in the new table pass many full buckets. */
     private boolean crowded;
 
-    /** Whether the table has been large since its order last changed. */
-    private boolean wasLarge;
-
     /** How many entries are removed before the table looks again whether it can shrink. */
     private int removalsToLook;
 
@@ -87,7 +85,7 @@ abstract sealed class GrowingTable permits SlotTable {
         this.slot = slot;
         this.heap = heap;
         this.keyHash = keyHash;
-        this.order = database.order(slot);
+        this.order = keyHash.order();
         this.memory = heap.memory().segment();
         this.shift = heap.memory().referenceShift();
     }
@@ -146,7 +144,7 @@ abstract sealed class GrowingTable permits SlotTable {
      */
     final void prepareToAdd() {
         if (move != null) {
-            step();
+            step(move, move.urgent ? URGENT_WORK : 0);
         }
         if (base == EMPTY_BASE || size() >= limit(buckets)) {
             finishMove();
@@ -196,12 +194,19 @@ abstract sealed class GrowingTable permits SlotTable {
                 Bucket.put(memory, bucket, entry, reference(record), Bucket.tag(hash), expiring);
                 return;
             }
-            if (Bucket.passed(memory, bucket) >= CROWDED && table == base) {
-                crowded = true;
+            if (Bucket.passed(memory, bucket) >= CROWDED) {
+                noteCrowded(table);
             }
             index = index + 1 == count ? 0 : index + 1;
         }
         throw new IllegalStateException("a full table: " + count + " buckets, " + size() + " entries");
+    }
+
+    private void noteCrowded(long table) {
+        crowded |= table == base;
+        if (move != null) {
+            move.urgent = true;
+        }
     }
 
     /** Removes the entry at a place. */
@@ -267,15 +272,15 @@ abstract sealed class GrowingTable permits SlotTable {
         long newBase = heap.allocateZeroed((long) newBuckets << Bucket.LOG);
         long oldBase = base;
         int oldBuckets = buckets;
+        boolean urgent = crowded;
         base = newBase;
         buckets = newBuckets;
         crowded = false;
-        wasLarge |= newBuckets > AT_ONCE;
         removalsToLook = 0;
         if (oldBase == EMPTY_BASE) {
             return;
         }
-        move = new TableMove(oldBase, oldBuckets);
+        move = new TableMove(oldBase, oldBuckets, urgent);
         if (size() <= AT_ONCE && oldBuckets <= AT_ONCE) {
             finishMove();
         } else {
@@ -290,14 +295,18 @@ abstract sealed class GrowingTable permits SlotTable {
 
     /** Moves some more buckets if a move is in progress. */
     final void step() {
-        TableMove moving = move;
-        if (moving != null) {
-            touchNext(moving);
-            for (int i = 0; i < MOVED_PER_WRITE && moving.next < moving.buckets; i++) {
-                moveBucket(moving);
-            }
-            releaseMoved(moving);
+        if (move != null) {
+            step(move, 0);
         }
+    }
+
+    private void step(TableMove moving, int workMin) {
+        touchNext(moving);
+        long work = 0;
+        for (int i = 0; (i < MOVED_PER_WRITE || work < workMin) && moving.next < moving.buckets; i++) {
+            work += moveBucket(moving);
+        }
+        releaseMoved(moving);
     }
 
     /**
@@ -326,8 +335,12 @@ abstract sealed class GrowingTable permits SlotTable {
         }
     }
 
-    /** Moves all entries whose home is the next old bucket, including those that were placed in later buckets. */
-    private void moveBucket(TableMove moving) {
+    /**
+     * Moves all entries whose home is the next old bucket, including those that were placed in later buckets. Returns the number of
+     * buckets and entries that it has read.
+     */
+    private long moveBucket(TableMove moving) {
+        long work = 0;
         int home = moving.next;
         // From here on entries at home in this bucket belong to the new table.
         moving.next = home + 1;
@@ -336,7 +349,9 @@ abstract sealed class GrowingTable permits SlotTable {
             long bucket = moving.base + (index << Bucket.LOG);
             boolean last = Bucket.overflow(memory, bucket) == 0;
             int expiring = Bucket.expiring(memory, bucket);
-            for (int bits = Bucket.taken(memory, bucket); bits != 0; bits &= bits - 1) {
+            int taken = Bucket.taken(memory, bucket);
+            work += 1 + Integer.bitCount(taken);
+            for (int bits = taken; bits != 0; bits &= bits - 1) {
                 int entry = Integer.numberOfTrailingZeros(bits);
                 long record = record(Bucket.reference(memory, bucket, entry));
                 long hash = hash(record);
@@ -346,10 +361,11 @@ abstract sealed class GrowingTable permits SlotTable {
                 }
             }
             if (last) {
-                return;
+                break;
             }
             index = index + 1 == moving.buckets ? 0 : index + 1;
         }
+        return work;
     }
 
     /**
@@ -412,11 +428,6 @@ abstract sealed class GrowingTable permits SlotTable {
      * were no entries.
      */
     final @Nullable DetachedTable detach(RemovedTrees trees) {
-        // also if the keys were deleted one by one before
-        if (wasLarge) {
-            wasLarge = false;
-            order = database.reorder(slot);
-        }
         if (base == EMPTY_BASE) {
             return null;
         }

@@ -66,14 +66,9 @@ public final class KeyHash implements FieldHash {
         return new KeyHash(secret0, secret1, (mixed ^ mixed >>> 32) * ODD_BITS_0 | 1, cursors);
     }
 
-    /** The odd number of this database until a flush changes it. The position of a hash in a table is the upper half of their product. */
+    /** The odd number of this database. The position of a hash in a table is the upper half of their product. */
     long order() {
         return order;
-    }
-
-    /** Another odd number, whose positions have nothing in common with those of this one. */
-    static long nextOrder(long order) {
-        return order * ODD_BITS_1;
     }
 
     /** The hash of a key. It is never 0. */

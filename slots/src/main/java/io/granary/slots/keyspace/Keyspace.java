@@ -12,6 +12,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
 import java.util.function.IntToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -80,18 +81,18 @@ public final class Keyspace implements AutoCloseable {
         this.reclaimer = new Reclaimer(stats, removedTrees);
         this.flush = new Flush(this, reclaimer);
         this.groups = new MemoryGroups(numbers);
-        this.databases = emptyDatabases(databases);
+        this.databases = emptyDatabases(databases, keyHash::forDatabase);
         for (Database database : this.databases) {
             database.events = events;
             database.locks = locks;
         }
     }
 
-    private Database[] emptyDatabases(int count) {
+    private Database[] emptyDatabases(int count, IntFunction<KeyHash> hashes) {
         Database[] made = new Database[count];
         for (int i = 0; i < count; i++) {
             made[i] = new Database(
-                    i, slots(), numbers.homeSlot(i), numbers.areDistributed(i) ? slots() : 1, removedTrees, keyHash.forDatabase(i), stats, groups,
+                    i, slots(), numbers.homeSlot(i), numbers.areDistributed(i) ? slots() : 1, removedTrees, hashes.apply(i), stats, groups,
                     reclaimer);
         }
         return made;
@@ -397,18 +398,12 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
-    /** Creates a second, empty set of databases. The caller fills it beside the databases that are served. */
+    /**
+     * Creates a second, empty set of databases. The caller fills it beside the databases that are served. Its keys have the positions
+     * that they have there, also after a {@link #swap}. So a scan can go on behind {@link #replaceBy}.
+     */
     public Shadow shadow() {
-        return new Shadow(this, groups.version(), emptyDatabases(databases.length));
-    }
-
-    /** A {@link #shadow} for {@link #replaceBy}. Its keys have their present positions, so a scan can go on behind the replacement. */
-    public Shadow successor() {
-        Database[] made = emptyDatabases(databases.length);
-        for (int i = 0; i < made.length; i++) {
-            made[i].orderAs(databases[i]);
-        }
-        return new Shadow(this, groups.version(), made);
+        return new Shadow(this, groups.version(), emptyDatabases(databases.length, i -> databases[i].keyHash));
     }
 
     /**

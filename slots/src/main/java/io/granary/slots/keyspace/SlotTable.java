@@ -13,8 +13,8 @@ import java.util.random.RandomGenerator;
  * <p><b>Scanning.</b> The cursor of a scan is a position. One step visits all entries of an interval of positions. The interval
  * begins at the cursor and ends with the positions of its home bucket, or where the moved part of a table ends. To find the
  * entries, the step starts at the home bucket and ends at the first bucket with an overflow count of 0. The position of a key
- * changes only with a flush, and the intervals of a whole scan cover all positions. So a scan sees each key that exists all the time
- * exactly once, even if the table grows or shrinks meanwhile.
+ * never changes, and the intervals of a whole scan cover all positions. So a scan sees each key that exists all the time exactly
+ * once, even if the table grows or shrinks meanwhile.
  */
 public final class SlotTable extends GrowingTable {
 

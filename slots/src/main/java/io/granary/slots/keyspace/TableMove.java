@@ -14,8 +14,12 @@ final class TableMove {
     /** The memory of the old buckets below this one was given back to the system. */
     int released;
 
-    TableMove(long base, int buckets) {
+    /** Whether one of the two tables is crowded, so that new entries drive the move on faster. */
+    boolean urgent;
+
+    TableMove(long base, int buckets, boolean urgent) {
         this.base = base;
         this.buckets = buckets;
+        this.urgent = urgent;
     }
 }

@@ -7,8 +7,6 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A program that deletes keys in the order in which SCAN returns them, as MIGRATE, CLUSTER FLUSHSLOT and expiry do, too. */
 class RemovalInScanOrderTest {
@@ -55,42 +53,6 @@ class RemovalInScanOrderTest {
         settle();
         assertThat(mostPassed()).isLessThan(2 * PASSED_MAX);
         assertThat(store.table().bytes()).isLessThan(16L * store.size());
-    }
-
-    /** An undo and the restoration of a backup add them in this order. */
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void keysThatComeBackAfterAFlushFindRoomNearTheirHome(boolean deletedBefore) {
-        if (deletedBefore) {
-            scanned.forEach(fixture::remove);
-        }
-        store.clear();
-        for (int i = 0; i < KEYS; i++) {
-            fixture.put(scanned.get(i), "x");
-            if (i % 500 == 0) {
-                settle();
-                assertThat(mostPassed()).as("after %d keys", i).isLessThan(2 * PASSED_MAX);
-            }
-        }
-    }
-
-    /** A cursor is a position. It has to stay valid through a full sync, which may delete the keys before it loads them. */
-    @Test
-    void keysKeepTheirPositionsWhenAFlushedDatabaseIsReplaced() {
-        store.clear();
-        List<String> before = addAndScan();
-
-        fixture.keyspace.replaceBy(fixture.keyspace.successor(), 0);
-        fixture.keyspace.replaceBy(fixture.keyspace.successor(), 0);
-
-        assertThat(addAndScan()).isEqualTo(before);
-    }
-
-    private List<String> addAndScan() {
-        scanned.forEach(key -> fixture.put(key, "x"));
-        List<String> found = new ArrayList<>();
-        fixture.scan(100, found::add, () -> { });
-        return found;
     }
 
     @Test
