@@ -11,6 +11,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** One connection of the cluster bus, opened by this node or by a peer, with what is known of the peer. Used only on the bus thread. */
 final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.Sink {
@@ -26,11 +27,13 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
     private final boolean inbound;
     private final FrameReader reader = new FrameReader();
     /** Reads frames from the stream that the pieces of long messages form; null before the first piece. */
-    private FrameReader pieces;
+    private @Nullable FrameReader pieces;
     private boolean readingPiece;
     private final LinkMessages messages = new LinkMessages();
+    /** Null until the link has a socket. Nothing is sent before. */
+    @SuppressWarnings("NullAway.Init")
     private Channel channel;
-    private NodeId peer;
+    private @Nullable NodeId peer;
     private boolean known;
     private boolean closed;
     private long heardNanos;
@@ -51,7 +54,7 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
     }
 
     /** The ID of the peer; null until the peer has identified itself. */
-    NodeId peer() {
+    @Nullable NodeId peer() {
         return peer;
     }
 
@@ -157,6 +160,9 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf in = (ByteBuf) message;
         try {
+            if (!closed && !known && peer != null) {
+                bus.strangerSends(this, peer);
+            }
             if (!closed && !reader.read(in, payloadLimit(), this)) {
                 refuse(reader.refusal());
             }

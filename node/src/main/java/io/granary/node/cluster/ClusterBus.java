@@ -67,6 +67,9 @@ final class ClusterBus {
         /** The link is closed; {@code refused} if no process listens at the other end. */
         void lost(BusLink link, boolean refused);
 
+        /** Bytes arrive from a peer that was not a node of the cluster when it last gave its ID. It may be one by now. */
+        void strangerSends(BusLink link, NodeId peer);
+
         void received(BusLink link, byte[] frame);
 
         /** A frame with a published message has arrived. The bus releases the frame afterwards. */
@@ -332,6 +335,10 @@ final class ClusterBus {
             drop(unknown.iterator().next(), false);
         }
         listener.accepted(link);
+    }
+
+    void strangerSends(BusLink link, NodeId peer) {
+        listener.strangerSends(link, peer);
     }
 
     void received(BusLink link, byte[] frame) {

@@ -62,6 +62,12 @@ final class LinkEvents implements ClusterBus.Listener {
         driver.run(() -> driver.handle(new Input.LinkDown(link.number(), refused)));
     }
 
+    /** This node may have learned of the peer on another link. The peer's published messages must not wait for its next ping. */
+    @Override
+    public void strangerSends(BusLink link, NodeId peer) {
+        identify(link, peer);
+    }
+
     // ---- messages of the protocol ----
 
     @Override

@@ -2,6 +2,7 @@ package io.granary.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.NodeId;
 import io.granary.node.config.BindAddresses.BindAddress;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.NodePorts;
@@ -46,6 +47,11 @@ final class ClusterBusTest {
                 @Override
                 public void lost(BusLink link, boolean refused) {
                     told.add((refused ? "refused " : "lost ") + link.number());
+                }
+
+                @Override
+                public void strangerSends(BusLink link, NodeId peer) {
+                    told.add("stranger " + peer + " on " + link.number());
                 }
 
                 @Override

@@ -60,7 +60,7 @@ class ShardChannelsTest {
     }
 
     private LiveServer start() {
-        return kind.start("--cluster-enabled", "yes", "--cluster-node-timeout", "5000");
+        return kind.start("--cluster-enabled", "yes", "--cluster-node-timeout", "5000", "--repl-diskless-sync-delay", "0");
     }
 
     @AfterParameterizedClassInvocation
