@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Netty's io_uring for an event loop that can end safely.
  *
- * <p>In Netty 4.2.18 to 4.2.21, {@code prepareToDestroy} writes to the eventfd that wakes the event loop. Netty then loses count of the reads
- * of this eventfd. Either it waits for ever for a read that is complete, or it frees the buffer of a read that is under way, and the kernel
- * damages the native heap. So this class never calls that method, and closes the sockets itself.
+ * <p>In Netty 4.2.18 to 4.2.21, {@code prepareToDestroy} writes to the eventfd that wakes the event loop, and lets the kernel hold back
+ * later operations ({@code IOSQE_IO_DRAIN}). If it runs twice, the event loop may wait for ever. Or Netty frees a buffer that the kernel
+ * still writes to, which damages the native heap. So this class never calls that method, and closes the sockets itself.
  */
 public final class UringHandler extends ForwardingHandler {
 
