@@ -106,7 +106,8 @@ final class Observability {
                 new MemorySection(
                         memory, configuration.number("maxmemory"), configuration.choice("maxmemory-policy"),
                         keyspace.stats(), scripts, storage.memoryGuard().groups()),
-                new PersistenceSection(copies.persistence(), copies.appendOnlyFile(), configuration.number("last-backup"), base.clock()),
+                new PersistenceSection(
+                        copies.persistence(), copies.appendOnlyFile(), base.condition(), configuration.number("last-backup"), base.clock()),
                 new StatsSection(
                         statistics, rates, keyspace.stats(), keyspace::blessedKeys, clients.registry(), copies.replicas(),
                         copies.replication()::streamErrors, services.replicaExpiries()::size,

@@ -2,6 +2,7 @@ package io.granary.node.info;
 
 import io.granary.node.aof.AofFigures;
 import io.granary.node.aof.AppendOnlyFile;
+import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.LongSetting;
 import io.granary.node.snapshot.Persistence;
 import io.granary.node.snapshot.PersistenceFigures;
@@ -14,13 +15,15 @@ public final class PersistenceSection implements InfoSection {
 
     private final Persistence persistence;
     private final AppendOnlyFile appendOnlyFile;
+    private final NodeCondition condition;
     private final LongSetting lastBackup;
     private final Clock clock;
 
     /** @param lastBackup when the last backup was taken, in Unix seconds; 0 for never */
-    public PersistenceSection(Persistence persistence, AppendOnlyFile appendOnlyFile, LongSetting lastBackup, Clock clock) {
+    public PersistenceSection(Persistence persistence, AppendOnlyFile appendOnlyFile, NodeCondition condition, LongSetting lastBackup, Clock clock) {
         this.persistence = persistence;
         this.appendOnlyFile = appendOnlyFile;
+        this.condition = condition;
         this.lastBackup = lastBackup;
         this.clock = clock;
     }
@@ -34,7 +37,9 @@ public final class PersistenceSection implements InfoSection {
     public void write(InfoWriter out) {
         PersistenceFigures now = PersistenceFigures.of(persistence, clock.unixMs());
         SaveState saves = persistence.saves().state();
-        out.field("loading", now.loading() && !now.loadingBeside() ? 1 : 0)
+        // Clients send their commands when they see 0. They get LOADING also before the first key of a file, and behind the last one.
+        boolean loading = condition.loading() || now.loading() && !now.loadingBeside();
+        out.field("loading", loading ? 1 : 0)
                 .field("async_loading", now.loadingBeside() ? 1 : 0)
                 .field("current_cow_peak", now.copiedBytesMost())
                 .field("current_cow_size", now.copiedBytes())
@@ -61,7 +66,7 @@ public final class PersistenceSection implements InfoSection {
             out.field("aof_last_write_error", log.writeFailure());
         }
         out.field("last_backup_time", lastBackup.value());
-        if (now.loading()) {
+        if (loading || now.loadingBeside()) {
             writeLoad(out, now);
         }
     }

@@ -13,6 +13,7 @@ import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -129,6 +130,26 @@ class LoadingTest {
             assertThat(client.ask("INFO", "persistence").text()).contains("loading:0").doesNotContain("loading_total_bytes");
         } finally {
             start.join();
+            node.stop();
+        }
+    }
+
+    /** ioredis sends its waiting commands as soon as INFO has {@code loading:0}. */
+    @Test
+    void infoReportsTheLoadingBeforeTheFileIsOpened() throws StartFailure {
+        save();
+        int port = NodePorts.next();
+        Node node = node(port, new Shutdown());
+        try {
+            node.start(() -> {
+                try (Connection client = Connection.to(port)) {
+                    assertThat(client.ask("GET", "a").text()).startsWith("LOADING");
+                    assertThat(client.ask("INFO", "persistence").text().lines()).contains("loading:1", "loading_eta_seconds:1");
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+        } finally {
             node.stop();
         }
     }

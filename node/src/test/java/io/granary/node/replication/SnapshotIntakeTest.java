@@ -184,7 +184,8 @@ class SnapshotIntakeTest {
             assertThat(node.text("GET", "old")).isEqualTo("data");
 
             primary.sendTheRest();
-            await().until(() -> node.info("persistence").get("loading").equals("1"));
+            await().until(() -> !node.info("persistence").getOrDefault("loading_total_bytes", "0").equals("0"));
+            assertLoading(node, "1", "0");
             assertThat(node.info("keyspace")).as("no memory for both").isEmpty();
             assertThat(node.text("GET", "old")).isEqualTo(LOADING);
             assertThat(node.text("PING")).isEqualTo(LOADING);
