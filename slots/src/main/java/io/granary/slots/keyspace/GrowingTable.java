@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Keys that are added in the order of positions</b> come from an undo, or from a backup of the same process. They all belong in a few
  * buckets of a small table. So a table is <i>crowded</i> if many keys have passed the same bucket. It then grows early, and each new entry
- * moves many buckets. At the usual pace, the time to add the keys would grow with the square of their number.
+ * moves many buckets. At the usual pace, the time to add the keys would grow with the square of their number. The price: the first
+ * keys make the table about as large as it was, even if the others never follow.
  *
  * <p><b>The empty table</b> is a cache line of zeros at the beginning of the region. It makes special cases for empty stores
  * unnecessary.
