@@ -1,11 +1,16 @@
 package io.granary.tools.following;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.tools.trial.RedisTools;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -75,6 +80,20 @@ class FollowTest {
             move.applications().awaitWrites(20);
             move.takeOverAndKill(new Random(seed).nextInt(100));
             await().atMost(Move.PATIENCE).until(move::awaitOneSide);
+            move.requireMoved();
+        }
+    }
+
+    @Test
+    void ofTwoTakeOversAtOnceTheSecondChangesNothing() throws Exception {
+        try (Move move = move(0, false, 1000, PACE_NANOS); ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            move.follow();
+            move.applications().awaitWrites(20);
+            Future<Boolean> one = threads.submit(move::asksToTakeOver);
+            Future<Boolean> other = threads.submit(move::asksToTakeOver);
+
+            assertThat(List.of(one.get(), other.get())).containsExactlyInAnyOrder(true, false);
+            assertThat(move.oldServerRefusesWrites()).isTrue();
             move.requireMoved();
         }
     }

@@ -7,6 +7,7 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.resp.RequestEncoder;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.client.ErrorReply;
 import io.granary.tools.granary.Run;
 import io.granary.tools.trial.Program;
 import io.granary.tools.trial.TrialNode;
@@ -177,6 +178,20 @@ final class Move implements AutoCloseable {
             command.getOutputStream().write(RequestEncoder.encode("CLUSTER", "FOLLOW", "TAKEOVER"));
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(afterMs));
         }
+    }
+
+    /** Asks a node to take over. Returns whether it did so; it may refuse because of another take-over. */
+    boolean asksToTakeOver() throws IOException {
+        try (Connection connection = Connection.open(Address.parse(cluster.any()), TIMEOUT_MS)) {
+            connection.call("CLUSTER", "FOLLOW", "TAKEOVER");
+            return true;
+        } catch (ErrorReply _) {
+            return false;
+        }
+    }
+
+    boolean oldServerRefusesWrites() throws IOException {
+        return refusesWrites(server);
     }
 
     /** Waits until one of both sides accepts writes again. Returns whether it is the cluster. */

@@ -61,6 +61,8 @@ final class TakeOver {
     private final Runnable end;
     private final BooleanSupplier closed;
     private final ReentrantLock turn = new ReentrantLock();
+    /** The first term of the plan for which the decision is stored, or null. Guarded by {@link #turn}. */
+    private @Nullable Long decidedTerm;
     /** The plan whose sources accept writes, as far as a take-over is concerned. */
     private volatile @Nullable FollowPlan clean;
 
@@ -100,9 +102,7 @@ final class TakeOver {
 
     /** Does all steps, and describes the result as JSON. If it fails, the source accepts writes, or will do so soon. */
     String run(FollowPlan plan, List<Link> links) throws IOException {
-        if (!turn.tryLock()) {
-            throw new IOException("another take-over has begun");
-        }
+        takeTurn(plan);
         List<Side> sides = new ArrayList<>();
         links.forEach(link -> link.keepSlots(true));
         try {
@@ -120,6 +120,22 @@ final class TakeOver {
             links.forEach(link -> link.keepSlots(false));
             turn.unlock();
         }
+    }
+
+    /** Waits a moment, because {@link #settle} has the turn now and then. What had the turn may have decided, and that must not be undone. */
+    private void takeTurn(FollowPlan plan) throws IOException {
+        try {
+            if (turn.tryLock(ANSWER_MS, TimeUnit.MILLISECONDS)) {
+                if (!Objects.equals(decidedTerm, plan.firstTerm())) {
+                    return;
+                }
+                turn.unlock();
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", interrupted);
+        }
+        throw new IOException("another take-over has begun");
     }
 
     private String run(FollowPlan plan, List<Side> sides, boolean refusable, boolean full) throws IOException {
@@ -140,8 +156,7 @@ final class TakeOver {
             undo(plan, sides);
             throw failure;
         }
-        awaitDecision(plan);
-        end.run();
+        complete(plan);
         long tookMs = TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - begun);
         if (refusable) {
             resume(sides);
@@ -251,6 +266,13 @@ final class TakeOver {
         }
     }
 
+    /** Lets the cluster accept writes. The decision is stored. */
+    private void complete(FollowPlan plan) throws IOException {
+        decidedTerm = plan.firstTerm();
+        awaitDecision(plan);
+        end.run();
+    }
+
     /** Waits until every later owner of the slot will know the decision. */
     private void awaitDecision(FollowPlan plan) throws IOException {
         int home = Target.home(plan.standaloneServer());
@@ -323,8 +345,7 @@ final class TakeOver {
         }
         try {
             if (isDecided(plan)) {
-                awaitDecision(plan);
-                end.run();
+                complete(plan);
                 return;
             }
             for (Server server : sources) {
