@@ -1,9 +1,11 @@
 package io.granary.node.endurance.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.resp.Frame;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -45,9 +47,12 @@ final class MemoryGroups implements Feature {
             assertThat(client.ask("GET", "queue:" + job)).as("job %d", job).isNotInstanceOf(Frame.Null.class);
         }
         for (int port : client.ports()) {
-            Matcher used = USED.matcher(client.askNode(port, "INFO", "memory").text());
-            assertThat(used.find()).isTrue();
-            assertThat(Integer.parseInt(used.group(1))).as("the cache of node %d", port).isLessThan(LIMIT + 2 * ENTRY);
+            // A write evicts only for a moment, and a moved slot brings keys. Housekeeping evicts the rest.
+            await().pollInSameThread().pollDelay(Duration.ZERO).untilAsserted(() -> {
+                Matcher used = USED.matcher(client.askNode(port, "INFO", "memory").text());
+                assertThat(used.find()).isTrue();
+                assertThat(Integer.parseInt(used.group(1))).as("the cache of node %d", port).isLessThan(LIMIT + 2 * ENTRY);
+            });
         }
     }
 }
