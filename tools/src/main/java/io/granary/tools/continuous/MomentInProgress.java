@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -80,9 +79,13 @@ final class MomentInProgress {
         answers.stream().filter(answer -> !answer.primary()).forEach(answer -> replicas.add(answer.nodeId()));
     }
 
-    /** How the log of the primary continues that of the owner of these slots at the moment before; null if it does not. */
+    /**
+     * Where the primary has taken over; null if its log does not continue that of the owner of these slots at the moment before. There may
+     * have been other primaries since that moment, and their writes count.
+     */
     private static @Nullable Succession takeOver(NodeAnswer primary, SlotSet slots, Moment before) {
-        return before.shares().stream().filter(share -> share.slots().intersects(slots)).map(share -> primary.successionOf(share.id()))
-                .filter(Objects::nonNull).findFirst().orElse(null);
+        boolean continues = before.shares().stream()
+                .anyMatch(share -> share.slots().intersects(slots) && primary.successionOf(share.id()) != null);
+        return continues ? primary.successions().getFirst() : null;
     }
 }
