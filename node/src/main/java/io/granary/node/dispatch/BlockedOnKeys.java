@@ -26,6 +26,9 @@ public interface BlockedOnKeys {
      */
     void announceChanges();
 
+    /** Frees the buffer for the replies to these clients. */
+    void close();
+
     /** Makes this interface for each dispatcher. */
     @FunctionalInterface
     interface Factory {

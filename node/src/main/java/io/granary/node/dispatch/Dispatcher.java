@@ -203,7 +203,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         services.watches().unwatch(session);
     }
 
-    /** Frees the buffers of scripts. */
+    /** Frees the buffers of scripts and of blocked clients. */
     public void close() {
         if (ofScripts != null) {
             ofScripts.close();
@@ -211,6 +211,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         if (scripts != null) {
             scripts.close();
         }
+        execution.waits().close();
         execution.kept().close();
     }
 

@@ -126,4 +126,9 @@ public final class WokenExecution {
         replies.reuse();
         return chunks;
     }
+
+    /** Frees the buffer for replies. */
+    public void close() {
+        replies.close();
+    }
 }

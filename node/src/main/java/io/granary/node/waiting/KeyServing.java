@@ -97,6 +97,11 @@ final class KeyServing implements BlockedOnKeys {
         }
     }
 
+    @Override
+    public void close() {
+        execution.close();
+    }
+
     private void serve(ReadyKey key) {
         for (KeyWaiter waiter : key.waiters()) {
             long record = key.record();
