@@ -167,7 +167,7 @@ public final class Node implements Server {
         LinkServices links = new LinkServices(
                 peers.cluster()::view, commands.table(), this::background, copies.replicas().acknowledgements(), peers.nodes(), this::allocator,
                 configuration, base.clock(), base.faults(), log);
-        runner = new Runner(links, configuration.directory().resolve("following"), plans::end);
+        runner = new Runner(links, configuration.directory().resolve("following"), following::inForce, plans::end);
         linkReports = new LinkReports(following::plan, runner, links);
     }
 

@@ -2,14 +2,8 @@ package io.granary.tools.following;
 
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.Surroundings;
 import io.granary.node.embedded.ClusterPlan;
-import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNetwork;
 import io.granary.node.embedded.NodePorts;
-import io.granary.node.network.PeerProtection;
-import io.granary.node.system.Clock;
-import io.granary.persistence.disk.FileDisk;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -27,8 +21,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
@@ -46,8 +38,6 @@ final class ClusterMove implements AutoCloseable {
 
     private final TrialCluster source;
     private final NewCluster target;
-    private final Set<Integer> ports = ConcurrentHashMap.newKeySet();
-    private final EmbeddedNetwork network = new EmbeddedNetwork(ports);
     private final Applications applications = new Applications();
 
     /**
@@ -57,20 +47,17 @@ final class ClusterMove implements AutoCloseable {
     ClusterMove(Path folder, Program program, int replicas) throws IOException {
         source = TrialCluster.start(
                 Collections.nCopies(NODES, program), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS, "--enable-debug-command", "yes");
-        source.nodes().forEach(node -> ports.add(node.address().port()));
-        target = new NewCluster(EmbeddedCluster.start(ClusterPlan.of(3, replicas, "--enable-debug-command", "yes").in(port -> {
-            ports.add(port);
-            return new Surroundings(Clock.SYSTEM, new FileDisk(), network.of(port), PeerProtection::isPublic, null);
-        })));
+        target = NewCluster.start(
+                ClusterPlan.of(3, replicas, "--enable-debug-command", "yes"), source.nodes().stream().map(TrialNode::address).toList());
     }
 
     /** The nodes of the new cluster get no answer from the old one. */
     void cutLine() {
-        source.nodes().forEach(old -> target.addresses().forEach(node -> network.cut(old.address().port(), node.port())));
+        source.nodes().forEach(old -> target.addresses().forEach(node -> target.network().cut(old.address().port(), node.port())));
     }
 
     void mendLine() {
-        network.heal();
+        target.network().heal();
     }
 
     /** Gives the old cluster keys of some types in all its slots. */

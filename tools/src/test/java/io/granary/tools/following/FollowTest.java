@@ -3,6 +3,7 @@ package io.granary.tools.following;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.embedded.EmbeddedNode;
 import io.granary.tools.trial.RedisTools;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,9 +36,9 @@ class FollowTest {
         RedisTools.assumeInstalled();
     }
 
-    private Move move(int standaloneServer, boolean replicas, int keys, long paceNanos) throws IOException {
+    private Move move(int standaloneServer, boolean replicas, int keys, long paceNanos, String... directives) throws IOException {
         System.out.println("seed " + seed);
-        Move move = new Move(folder, standaloneServer, replicas);
+        Move move = new Move(folder, standaloneServer, replicas, directives);
         move.fill(keys);
         move.startWriters(seed, paceNanos);
         return move;
@@ -111,6 +112,33 @@ class FollowTest {
             } else {
                 move.requireMoved();
             }
+        }
+    }
+
+    /** The server sends no pings, because the leader would wait until its replica has them, too. */
+    @Test
+    void aNodeWhoseDecisionWasLostCanLeadTheNextTakeOver() throws IOException {
+        try (Move move = move(0, true, 1000, 4 * PACE_NANOS, "--repl-ping-replica-period", "3600")) {
+            NewCluster cluster = move.cluster();
+            EmbeddedNode leader = cluster.owner(HOME_OF_LINK);
+            EmbeddedNode replica = cluster.replicaOf(leader);
+            move.follow();
+            move.applications().hold();
+            move.awaitChanges();
+
+            cluster.network().cut(leader.port(), replica.port());
+            move.takeOverAndKill(0);
+            await().atMost(Move.PATIENCE).until(move::oldServerRefusesWrites);
+            cluster.promote(replica, leader, "FORCE");
+            cluster.network().heal();
+            assertThat(move.awaitOneSide()).as("the cluster has taken over").isFalse();
+
+            cluster.nodes().awaitOk();
+            cluster.promote(leader, replica);
+            move.applications().release();
+            move.applications().awaitWrites(20);
+            move.awaitChanges();
+            move.takeOver(Double.MAX_VALUE);
         }
     }
 

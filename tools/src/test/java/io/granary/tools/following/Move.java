@@ -2,7 +2,7 @@ package io.granary.tools.following;
 
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.NodePorts;
 import io.granary.resp.RequestEncoder;
 import io.granary.tools.client.Address;
@@ -55,8 +55,8 @@ final class Move implements AutoCloseable {
         server = redis(port, folder.resolve("old"), directives);
         replica = replicas ? redis(port + 1, folder.resolve("replica"), "--replicaof", Address.LOOPBACK, Integer.toString(port)) : null;
         line = new Line(server.address());
-        cluster = new NewCluster(EmbeddedCluster.startWithReplicas(3, replicas ? 1 : 0, "--cluster-databases", "16",
-                "--enable-debug-command", "yes", "--cluster-shared", "functions"));
+        cluster = NewCluster.start(ClusterPlan.of(3, replicas ? 1 : 0, "--cluster-databases", "16",
+                "--enable-debug-command", "yes", "--cluster-shared", "functions"), List.of());
     }
 
     private static TrialNode redis(int port, Path folder, String... directives) throws IOException {

@@ -3,10 +3,17 @@ package io.granary.tools.following;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.Surroundings;
+import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNetwork;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.network.PeerProtection;
+import io.granary.node.system.Clock;
+import io.granary.persistence.disk.FileDisk;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
+import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.granary.Run;
@@ -15,9 +22,12 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
-/** The cluster to which applications move. Its nodes fail and its slots move. */
-record NewCluster(EmbeddedCluster nodes) implements AutoCloseable {
+/** The cluster to which applications move. Its nodes fail, its slots move, and its network can be cut. */
+record NewCluster(EmbeddedCluster nodes, EmbeddedNetwork network) implements AutoCloseable {
 
     private static final Access ACCESS = Access.within(60_000);
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -30,6 +40,17 @@ record NewCluster(EmbeddedCluster nodes) implements AutoCloseable {
 
     static final long FAILED = -1;
 
+    /** @param sources servers from which a test can cut the nodes off */
+    static NewCluster start(ClusterPlan plan, List<Address> sources) {
+        Set<Integer> ports = ConcurrentHashMap.newKeySet();
+        sources.forEach(source -> ports.add(source.port()));
+        EmbeddedNetwork network = new EmbeddedNetwork(ports);
+        return new NewCluster(EmbeddedCluster.start(plan.in(port -> {
+            ports.add(port);
+            return new Surroundings(Clock.SYSTEM, new FileDisk(), network.of(port), PeerProtection::isPublic, null);
+        })), network);
+    }
+
     /** The address of a node that runs. */
     String any() {
         return nodes.nodes().stream().filter(EmbeddedNode::isRunning).findFirst().orElseThrow().address();
@@ -39,9 +60,25 @@ record NewCluster(EmbeddedCluster nodes) implements AutoCloseable {
         return nodes.nodes().stream().map(node -> Address.parse(node.address())).toList();
     }
 
+    EmbeddedNode owner(int slot) {
+        return nodes.nodes().stream().filter(node -> node.view().isMine(slot)).findFirst().orElseThrow();
+    }
+
+    EmbeddedNode replicaOf(EmbeddedNode primary) {
+        return nodes.nodes().stream().filter(node -> primary.id().equals(node.view().myself().primary())).findFirst().orElseThrow();
+    }
+
+    /** Sends a replica CLUSTER FAILOVER with these options, and waits until its primary knows that it is a replica now. */
+    void promote(EmbeddedNode replica, EmbeddedNode primary, String... options) throws IOException {
+        try (Connection connection = Connection.open(Address.parse(replica.address()), ACCESS)) {
+            connection.call(Stream.concat(Stream.of("CLUSTER", "FAILOVER"), Stream.of(options)).toArray());
+        }
+        await().atMost(PATIENCE).until(() -> replica.view().myself().isPrimary() && !primary.view().myself().isPrimary());
+    }
+
     /** Stops a primary without notice, waits until its replica has taken over, and starts it again. */
     void failOver(int slot) {
-        EmbeddedNode owner = nodes.nodes().stream().filter(node -> node.view().isMine(slot)).findFirst().orElseThrow();
+        EmbeddedNode owner = owner(slot);
         owner.stop();
         await().atMost(PATIENCE).until(() -> nodes.nodes().stream().filter(EmbeddedNode::isRunning).anyMatch(node -> node.view().isMine(slot)));
         owner.start();

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,12 +50,13 @@ public final class Runner implements AutoCloseable {
 
     /**
      * @param folder for files that this node can lose
+     * @param inForce the plan that this node follows now, or null; {@link #planned} tells it a moment later
      * @param end ends the plan at all nodes, so that clients may write there
      */
-    public Runner(LinkServices services, Path folder, Runnable end) {
+    public Runner(LinkServices services, Path folder, Supplier<@Nullable FollowPlan> inForce, Runnable end) {
         this.services = services;
         this.folder = folder;
-        takeOver = new TakeOver(services, end, () -> closed);
+        takeOver = new TakeOver(services, inForce, end, () -> closed);
         wantedNanos = services.clock().nanos();
     }
 

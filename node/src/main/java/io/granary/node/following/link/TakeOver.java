@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -54,15 +55,15 @@ final class TakeOver {
     private static final long REPLICAS_MS = 100;
     private static final String DECISION = "-end";
     private static final int ANSWER_MS = 2000;
+    private static final String TAKEN = "another take-over has begun";
     /** The answer of a node that knows of no source. */
     private static final Pattern ENDED = Pattern.compile("\"phase\":\"(ended|none)\"");
 
     private final LinkServices services;
+    private final Supplier<@Nullable FollowPlan> inForce;
     private final Runnable end;
     private final BooleanSupplier closed;
     private final ReentrantLock turn = new ReentrantLock();
-    /** The first term of the plan for which the decision is stored, or null. Guarded by {@link #turn}. */
-    private @Nullable Long decidedTerm;
     /** The plan whose sources accept writes, as far as a take-over is concerned. */
     private volatile @Nullable FollowPlan clean;
 
@@ -91,21 +92,26 @@ final class TakeOver {
     /**
      * Creates the take-over.
      *
+     * @param inForce the plan that this node follows now, or null
      * @param end lets all nodes accept writes
      * @param closed whether this node stops
      */
-    TakeOver(LinkServices services, Runnable end, BooleanSupplier closed) {
+    TakeOver(LinkServices services, Supplier<@Nullable FollowPlan> inForce, Runnable end, BooleanSupplier closed) {
         this.services = services;
+        this.inForce = inForce;
         this.end = end;
         this.closed = closed;
     }
 
     /** Does all steps, and describes the result as JSON. If it fails, the source accepts writes, or will do so soon. */
     String run(FollowPlan plan, List<Link> links) throws IOException {
-        takeTurn(plan);
+        takeTurn();
         List<Side> sides = new ArrayList<>();
         links.forEach(link -> link.keepSlots(true));
         try {
+            if (isDecided(plan)) {
+                throw new IOException(TAKEN);
+            }
             boolean refusable = true;
             boolean full = false;
             for (Link link : links) {
@@ -122,20 +128,16 @@ final class TakeOver {
         }
     }
 
-    /** Waits a moment, because {@link #settle} has the turn now and then. What had the turn may have decided, and that must not be undone. */
-    private void takeTurn(FollowPlan plan) throws IOException {
+    /** Waits a moment, because {@link #settle} has the turn now and then. */
+    private void takeTurn() throws IOException {
         try {
-            if (turn.tryLock(ANSWER_MS, TimeUnit.MILLISECONDS)) {
-                if (!Objects.equals(decidedTerm, plan.firstTerm())) {
-                    return;
-                }
-                turn.unlock();
+            if (!turn.tryLock(ANSWER_MS, TimeUnit.MILLISECONDS)) {
+                throw new IOException(TAKEN);
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", interrupted);
         }
-        throw new IOException("another take-over has begun");
     }
 
     private String run(FollowPlan plan, List<Side> sides, boolean refusable, boolean full) throws IOException {
@@ -268,7 +270,6 @@ final class TakeOver {
 
     /** Lets the cluster accept writes. The decision is stored. */
     private void complete(FollowPlan plan) throws IOException {
-        decidedTerm = plan.firstTerm();
         awaitDecision(plan);
         end.run();
     }
@@ -367,9 +368,14 @@ final class TakeOver {
         }
     }
 
+    /** Fails if this node is not the runner of the plan any more. It must then leave the source alone, which may have to refuse writes. */
     private boolean isDecided(FollowPlan plan) throws IOException {
         try (StoredLink stored = decision(services.commands().get(), plan)) {
             State found = stored.read();
+            // looked at second, because the decision is deleted when the plan has ended
+            if (!plan.equals(inForce.get())) {
+                throw new IOException("this node no longer follows the source");
+            }
             return found != null && found.term() == plan.firstTerm();
         }
     }
