@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -48,12 +49,17 @@ final class LogSearch {
             }
         }
         // a failover has lost the end of this log before the backup received it
-        for (Succession each : successions) {
-            if (each.previousId().equals(id) && each.until() < offset) {
-                return find(id, each.until());
-            }
-        }
-        return null;
+        OptionalLong kept = successions.stream().filter(each -> each.previousId().equals(id) && each.until() < offset && losesRest(each))
+                .mapToLong(Succession::until).max();
+        return kept.isPresent() ? find(id, kept.getAsLong()) : null;
+    }
+
+    /**
+     * Whether a log lacks all that its predecessor has behind the succession. A replica tells the offset that it had when it learned the new
+     * replication ID, and its primary may have had more.
+     */
+    private boolean losesRest(Succession succession) {
+        return !sameUpTo(succession.previousId(), succession.until() + 1).contains(succession.id());
     }
 
     /** The replication IDs of all logs that are equal to this one up to the offset. */

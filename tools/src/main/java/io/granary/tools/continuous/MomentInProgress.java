@@ -26,7 +26,7 @@ final class MomentInProgress {
     /** Whether the targets of keys that move one by one were asked after all other nodes, or there are none. */
     private boolean arrived;
     private long lateMs;
-    /** The nodes that were replicas after this moment. If one of them is a primary later, no client wrote to its slots in between. */
+    /** The nodes that were replicas after this moment. If one of them is a primary later, it has taken over after this moment. */
     private final Set<String> replicas = new HashSet<>();
 
     MomentInProgress(long at) {

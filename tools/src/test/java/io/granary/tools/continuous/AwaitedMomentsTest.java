@@ -3,6 +3,8 @@ package io.granary.tools.continuous;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.SlotSet;
+import io.granary.tools.client.Address;
+import io.granary.tools.continuous.Journal.Succession;
 import io.granary.tools.continuous.Moment.Share;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,6 +15,8 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A moment can be restored when the recordings have all of its data, and not earlier. */
 class AwaitedMomentsTest {
@@ -38,6 +42,34 @@ class AwaitedMomentsTest {
 
     private static Moment moment(long at, String id, long offset) {
         return new Moment(at, 0, List.of(new Share(id, offset, SlotSet.ALL)));
+    }
+
+    private void learn(Succession... successions) {
+        awaited.learn(List.of(new NodeAnswer(
+                "node", new Address(Address.LOOPBACK, 7001), false, SlotSet.EMPTY, SlotSet.EMPTY, 0, List.of(), "latest", 0, List.of(successions))));
+    }
+
+    @Test
+    void aMomentDoesNotWaitForDataThatAFailoverHasLost() throws IOException {
+        Moment moment = moment(1, "log", 350);
+        awaited.add(moment);
+        learn(new Succession("next", "log", 300));
+
+        assertThat(awaited.takeArrived(Map.of(recording, 299L), missed)).isEmpty();
+        assertThat(awaited.takeArrived(Map.of(recording, 300L), missed)).containsExactly(moment);
+    }
+
+    /** A replica that was at offset 150 has continued from the next primary, or from the one after it. */
+    @ParameterizedTest
+    @ValueSource(strings = {"next", "latest"})
+    void aReplicaThatWasBehindDoesNotShortenAMoment(String learned) throws IOException {
+        Moment moment = moment(1, "log", 300);
+        awaited.add(moment);
+        learn(new Succession(learned, "log", 150));
+        learn(new Succession("latest", "next", 400), new Succession("next", "log", 300));
+
+        assertThat(awaited.takeArrived(Map.of(recording, 200L), missed)).isEmpty();
+        assertThat(awaited.takeArrived(Map.of(recording, 300L), missed)).containsExactly(moment);
     }
 
     @Test
