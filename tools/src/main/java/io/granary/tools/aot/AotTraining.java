@@ -88,14 +88,13 @@ public final class AotTraining {
     }
 
     /**
-     * Starts a node with the CLI. The environment names the folder for AOT caches, so the CLI and the node write a cache each
-     * when they end.
+     * Starts a node with {@link CliScene}. The environment names the folder for AOT caches, so the CLI and the node write a cache
+     * each when they end.
      */
     private void play() throws IOException {
         int port = Ports.free();
         Path data = stage.resolve("data");
-        // the verb is not the first word, so the CLI reads all verbs, and the cache has their classes
-        Process cli = launch("--nodes", "1", "up", "--port", Integer.toString(port), "--data", data.toString());
+        Process cli = launch(Integer.toString(port), data.toString());
         LocalCluster cluster = LocalCluster.of(data, port, 1);
         try {
             if (!Deadline.inSeconds(SECONDS).await(() -> !cli.isAlive()) || cli.exitValue() != 0) {

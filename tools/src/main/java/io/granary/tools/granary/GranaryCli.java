@@ -43,7 +43,12 @@ public final class GranaryCli {
     private static final Set<Class<?>> ABOUT_ALL = Set.of(CompletionCommand.class, HelpCommand.class);
 
     public static void main(String[] words) {
-        System.exit(commandLine(words).execute(words));
+        System.exit(execute(words));
+    }
+
+    /** Runs a call with these words, and returns its exit code. */
+    public static int execute(String... words) {
+        return commandLine(words).execute(words);
     }
 
     /**
