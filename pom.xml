@@ -94,9 +94,11 @@
     <!-- For tests that keep the cores busy. Each further JVM would only compile the same code again. -->
     <granary.test.busy-forks>3</granary.test.busy-forks>
     <!-- Most code of a test runs for a moment. The second compiler would take longer to compile it than it saves. -->
-    <granary.test.compiler>-XX:TieredStopAtLevel=1</granary.test.compiler>
-    <!-- For long calculations: the second compiler, for code that runs 20 times as often as it would usually wait for. -->
-    <granary.test.late-compiler>-XX:Tier4InvocationThreshold=100000 -XX:Tier4MinInvocationThreshold=20000 -XX:Tier4CompileThreshold=300000 -XX:Tier4BackEdgeThreshold=800000</granary.test.late-compiler>
+    <granary.test.options>-XX:TieredStopAtLevel=1</granary.test.options>
+    <!-- For long calculations without shared state: three test classes at a time in one JVM, which compiles their code once. The second compiler
+         takes code that runs 20 times as often as it would usually wait for. -->
+    <granary.test.one-jvm>-Djunit.jupiter.execution.parallel.enabled=true -Djunit.jupiter.execution.parallel.mode.classes.default=concurrent -Djunit.jupiter.execution.parallel.config.strategy=fixed -Djunit.jupiter.execution.parallel.config.fixed.parallelism=3 -XX:Tier4InvocationThreshold=100000 -XX:Tier4MinInvocationThreshold=20000 -XX:Tier4CompileThreshold=300000 -XX:Tier4BackEdgeThreshold=800000</granary.test.one-jvm>
+    <granary.test.one-heap>3g</granary.test.one-heap>
     <groups/>
     <excludedGroups>soak,docker,distribution,optimized</excludedGroups>
   </properties>
@@ -431,7 +433,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${granary.jvm} ${granary.test.compiler} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
+            <argLine>${granary.jvm} ${granary.test.options} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
             <!-- Test classes run in several JVMs side by side: most tests wait for sockets and timeouts. -->
             <forkCount>${granary.test.forks}</forkCount>
             <groups>${groups}</groups>
@@ -731,8 +733,9 @@
         <granary.test.heap>6g</granary.test.heap>
         <granary.test.forks>1</granary.test.forks>
         <granary.test.busy-forks>1</granary.test.busy-forks>
-        <granary.test.compiler>-XX:+TieredCompilation</granary.test.compiler>
-        <granary.test.late-compiler>-XX:+TieredCompilation</granary.test.late-compiler>
+        <granary.test.options>-XX:+TieredCompilation</granary.test.options>
+        <granary.test.one-jvm>-XX:+TieredCompilation</granary.test.one-jvm>
+        <granary.test.one-heap>6g</granary.test.one-heap>
         <groups>soak</groups>
         <excludedGroups>docker</excludedGroups>
       </properties>

@@ -14,8 +14,9 @@
 
   <properties>
     <!-- The simulations of clusters run for long enough to be optimized. -->
-    <granary.test.compiler>${granary.test.late-compiler}</granary.test.compiler>
-    <granary.test.forks>${granary.test.busy-forks}</granary.test.forks>
+    <granary.test.options>${granary.test.one-jvm}</granary.test.options>
+    <granary.test.heap>${granary.test.one-heap}</granary.test.heap>
+    <granary.test.forks>1</granary.test.forks>
   </properties>
 
   <dependencies>

@@ -14,8 +14,9 @@
 
   <properties>
     <!-- Random trials of large collections run for long enough to be optimized. -->
-    <granary.test.compiler>${granary.test.late-compiler}</granary.test.compiler>
-    <granary.test.forks>${granary.test.busy-forks}</granary.test.forks>
+    <granary.test.options>${granary.test.one-jvm}</granary.test.options>
+    <granary.test.heap>${granary.test.one-heap}</granary.test.heap>
+    <granary.test.forks>1</granary.test.forks>
   </properties>
 
   <dependencies>
@@ -40,6 +41,21 @@
 
   <build>
     <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- What the second compiler makes of the code depends on what else the JVM has run. -->
+            <id>optimized</id>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <argLine>${granary.jvm} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
+              <groups>optimized</groups>
+              <excludedGroups>soak</excludedGroups>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <!-- Transcripts and their player, which the tests of node play against a whole node. -->
         <groupId>org.apache.maven.plugins</groupId>
