@@ -15,6 +15,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,11 +53,12 @@ public final class LibraryUpdate {
      *
      * @param latestFirst the named libraries, the latest change first
      * @param valid asked with all locks held; nothing changes if it returns false
-     * @return the names of the libraries that have changed, or null if they must be computed again
+     * @param changed gets the names of the libraries that have changed, before a client can change them again
+     * @return false if the libraries must be computed again
      */
-    public @Nullable Set<String> run(List<Wanted> latestFirst, BooleanSupplier valid) throws InterruptedException {
+    public boolean run(List<Wanted> latestFirst, BooleanSupplier valid, Consumer<Set<String>> changed) throws InterruptedException {
         if (latestFirst.stream().allMatch(this::isDone)) {
-            return Set.of();
+            return true;
         }
         FunctionLibraries loaded = new FunctionLibraries();
         List<String> removed = new ArrayList<>();
@@ -71,7 +73,11 @@ public final class LibraryUpdate {
         try {
             keyspace.lockAll();
             try {
-                return valid.getAsBoolean() ? replace(loaded, removed) : null;
+                if (!valid.getAsBoolean()) {
+                    return false;
+                }
+                changed.accept(replace(loaded, removed));
+                return true;
             } finally {
                 keyspace.unlockAll();
             }

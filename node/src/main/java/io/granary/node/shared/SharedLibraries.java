@@ -39,8 +39,9 @@ final class SharedLibraries implements LibraryChanges {
     @Override
     public void changed(NodeCall call, Collection<String> libraries) {
         if (sharing.records(call, SharedKind.LIBRARY)) {
-            changedHere.addAll(libraries);
             sharing.record(call, SharedKind.LIBRARY, libraries.stream().map(this::change).toList());
+            // second, because apply removes names that the document lacks
+            changedHere.addAll(libraries);
         }
     }
 
@@ -73,11 +74,10 @@ final class SharedLibraries implements LibraryChanges {
             }
             List<Wanted> latestFirst = document.entries(SharedKind.LIBRARY).stream()
                     .sorted(Comparator.comparing(SharedEntry::stamp).reversed()).map(SharedLibraries::wanted).toList();
-            Set<String> changed = update.run(
-                    latestFirst, () -> !replica.getAsBoolean() && sharing.document().version().equals(document.version()));
-            if (changed != null) {
-                changedHere.removeAll(changed);
-                changedHere.removeIf(library -> document.find(SharedKind.LIBRARY, library) == null);
+            BooleanSupplier valid = () -> !replica.getAsBoolean() && sharing.document().version().equals(document.version());
+            if (update.run(latestFirst, valid, changedHere::removeAll)) {
+                // a client may have added a library meanwhile
+                changedHere.removeIf(library -> sharing.document().find(SharedKind.LIBRARY, library) == null);
                 applied = document.version();
             }
         }
