@@ -358,15 +358,14 @@ final class Admission {
     }
 
     /** Which node runs a command of a script. The lock of its slot is held. */
-    Route routeInScript(ClientSession session, Command<NodeCall> command, Request request, int slot) {
+    Route routeInScript(ClientSession session, Command<NodeCall> command, Request request, ClusterView view, int slot) {
         if (services.clusterIndexes(session, command, request) != null) {
             // the command itself refuses to wait for other nodes
             return new Route.Here(slot);
         }
         Router.Terms terms = new Router.Terms(
                 command.is(CommandFlag.WRITE), session.asking(), session.readOnly(), services.readsWhenDown(), false);
-        return Router.route(
-                services.view(), slot, terms, census -> new HeldKeys(services, session, slot, census).count(command, request));
+        return Router.route(view, slot, terms, census -> new HeldKeys(services, session, slot, census).count(command, request));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.granary.node.dispatch;
 
+import io.granary.gossip.ClusterView;
 import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.LoopBuffers;
@@ -51,8 +52,8 @@ final class CommandsOfScripts implements ScriptExecution {
     }
 
     @Override
-    public Route route(Caller client, Command<NodeCall> command, Request request, int slot) {
-        return admission.routeInScript((ClientSession) client, command, request, slot);
+    public Route route(Caller client, Command<NodeCall> command, Request request, ClusterView view, int slot) {
+        return admission.routeInScript((ClientSession) client, command, request, view, slot);
     }
 
     @Override

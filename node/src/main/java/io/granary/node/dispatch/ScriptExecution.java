@@ -1,5 +1,6 @@
 package io.granary.node.dispatch;
 
+import io.granary.gossip.ClusterView;
 import io.granary.node.client.Caller;
 import io.granary.node.routing.Route;
 import io.granary.resp.Request;
@@ -26,7 +27,7 @@ public interface ScriptExecution {
     void run(Caller caller, Command<NodeCall> command, Request request, Consumer<ByteBuf> reply);
 
     /** Which node has the keys of a client's command. The lock of their slot is held. */
-    Route route(Caller client, Command<NodeCall> command, Request request, int slot);
+    Route route(Caller client, Command<NodeCall> command, Request request, ClusterView view, int slot);
 
     /** Counts a command that the script may not call. {@code command} is null if the name is unknown. */
     void refused(@Nullable Command<NodeCall> command, CommandException reason);

@@ -1,5 +1,6 @@
 package io.granary.node.scripting;
 
+import io.granary.gossip.ClusterView;
 import io.granary.node.client.Caller;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
@@ -20,6 +21,7 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The commands that scripts call, on one event loop. A script holds the locks of its keys until it ends. All its changes are
@@ -65,6 +67,8 @@ final class ScriptCalls {
     private int slot;
     private int database;
     private boolean wrote;
+    /** The cluster as it was when the script began to use {@link #slot}. A later change must not end the script between two of its writes. */
+    private @Nullable ClusterView view;
 
     ScriptCalls(ScriptExecution execution) {
         this.execution = execution;
@@ -105,6 +109,7 @@ final class ScriptCalls {
         readOnly = readOnlyCommand || newFlags.noWrites();
         slot = newFlags.anySlot() || !keyspace.numbers().areDistributed(caller.database()) ? Router.NO_KEYS : declaredSlot(call.request());
         wrote = false;
+        view = null;
         database = caller.database();
         script.effects().copying(true);
         execution.begin(caller, call.nowMs());
@@ -237,10 +242,12 @@ final class ScriptCalls {
         }
         lock(found);
         // The slot may have been handed over while this thread waited for the lock.
-        if (!caller.trusted() && !Router.runsHere(services.view(), found)) {
-            requireHere(execution.route(caller, command, request, found));
+        ClusterView seen = view != null && found == slot ? view : services.view();
+        if (!caller.trusted() && !Router.runsHere(seen, found)) {
+            requireHere(execution.route(caller, command, request, seen, found));
         }
         slot = found;
+        view = seen;
     }
 
     /**
