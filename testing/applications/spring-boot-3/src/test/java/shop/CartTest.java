@@ -21,7 +21,7 @@ class CartTest {
     /** By default, Lettuce keeps asking a failed node. */
     static final ClusterClientOptions OPTIONS = ClusterClientOptions.builder()
             .topologyRefreshOptions(ClusterTopologyRefreshOptions.builder().enablePeriodicRefresh(Duration.ofSeconds(1)).build())
-            .nodeFilter(node -> !node.is(NodeFlag.FAIL))
+            .nodeFilter(node -> !node.is(NodeFlag.FAIL) || !node.getSlots().isEmpty())
             .build();
 
     record Cart(RedisAdvancedClusterCommands<String, String> redis, String key) {

@@ -9,9 +9,9 @@ import org.springframework.context.annotation.Configuration;
 @Configuration
 class RedisConfiguration {
 
-    /** Otherwise requests that wait for a failed node keep waiting. */
+    /** Otherwise requests that wait for a failed node keep waiting after a replica has taken its slots. */
     @Bean
     LettuceClientOptionsBuilderCustomizer leaveOutFailedNodes() {
-        return options -> ((ClusterClientOptions.Builder) options).nodeFilter(node -> !node.is(NodeFlag.FAIL));
+        return options -> ((ClusterClientOptions.Builder) options).nodeFilter(node -> !node.is(NodeFlag.FAIL) || !node.getSlots().isEmpty());
     }
 }
