@@ -67,7 +67,7 @@ final class ScriptCalls {
     private int slot;
     private int database;
     private boolean wrote;
-    /** The cluster as it was when the script began to use {@link #slot}. A later change must not end the script between two of its writes. */
+    /** The cluster as the script sees it, once it has used a key. If the cluster goes down later, the script must not end between two writes. */
     private @Nullable ClusterView view;
 
     ScriptCalls(ScriptExecution execution) {
@@ -241,13 +241,22 @@ final class ScriptCalls {
             throw caller.trusted() || services.view().isMine(found) ? SEVERAL_SLOTS : OTHER_NODE;
         }
         lock(found);
-        // The slot may have been handed over while this thread waited for the lock.
-        ClusterView seen = view != null && found == slot ? view : services.view();
+        ClusterView seen = viewFor(found);
         if (!caller.trusted() && !Router.runsHere(seen, found)) {
             requireHere(execution.route(caller, command, request, seen, found));
         }
         slot = found;
         view = seen;
+    }
+
+    /** The view that decides on a slot whose lock is held. A further slot may have been handed over before the script had its lock. */
+    private ClusterView viewFor(int found) {
+        ClusterView latest = services.view();
+        return view != null && (found == slot || hasAllKeys(view, found) && hasAllKeys(latest, found)) ? view : latest;
+    }
+
+    private static boolean hasAllKeys(ClusterView cluster, int ofSlot) {
+        return cluster.isMine(ofSlot) && cluster.migratingTo(ofSlot) == null;
     }
 
     /**
