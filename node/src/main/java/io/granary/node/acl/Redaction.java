@@ -40,8 +40,9 @@ public final class Redaction {
         return secret;
     }
 
+    /** A request with a wrong syntax may lack the protocol version or the username. */
     private static BitSet ofHello(Request request) {
-        for (int i = 2; i + 2 < request.count(); i++) {
+        for (int i = 1; i < request.count(); i++) {
             if (request.is(i, "SETNAME")) {
                 i++;
             } else if (request.is(i, "AUTH")) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The slow log hides the secrets of requests that redis-server does not know. {@code SlowLogTest} has the others. */
+/** The slow log hides the secrets of requests that redis-server does not know or shows. {@code SlowLogTest} has the others. */
 class RedactionTest {
 
     @RegisterExtension
@@ -18,6 +18,8 @@ class RedactionTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+            HELLO 2 AUTH secret | HELLO 2 AUTH (redacted)
+            HELLO AUTH ann secret | HELLO AUTH (redacted) (redacted)
             CONFIG SET primaryuser ann | CONFIG SET primaryuser (redacted)
             CONFIG SET primaryauth secret | CONFIG SET primaryauth (redacted)
             CLUSTER FOLLOW START 127.0.0.1 1 AUTH ann secret TLS | CLUSTER FOLLOW START 127.0.0.1 1 AUTH (redacted) (redacted) TLS
