@@ -28,10 +28,12 @@ final class MovesInGranaryTest extends RebalanceStories {
         goesOnAfterTheCliWasKilled(30_000, 1, false);
     }
 
-    /** By bytes, of which one shard has most; by load, which only one slot has. */
+    /** By bytes, of which one shard has most; by load, which only that shard has. */
     @Test
     void isRebalancedByWhatNodesTellOfSlots() throws IOException {
         NodeReport heavy = survey().find(seed).orElseThrow();
+        // earlier stories have left their load in the counters of all shards
+        done(run("call", seed, "--only-primaries", "CONFIG", "RESETSTAT"));
         try (Connection connection = Connection.open(heavy.address(), ACCESS)) {
             // the counters of slots that the node has just got begin anew, at the latest now
             connection.call("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", "0");
@@ -53,8 +55,12 @@ final class MovesInGranaryTest extends RebalanceStories {
         for (JsonNode node : plan.path("nodes")) {
             assertThat((double) node.path("memoryThen").asLong()).isBetween(all * 0.32, all * 0.35);
         }
-        assertThat(done(run("rebalance", seed, "--by", "load", "--sample", "0", "--dry-run")).out())
-                .contains("load", heavy.address().toString());
+        JsonNode byLoad = new ObjectMapper().readTree(
+                done(run("rebalance", seed, "--by", "load", "--sample", "0", "--dry-run", "--json")).out());
+        assertThat(byLoad.path("nodes")).filteredOn(node -> node.path("load").asLong() > 0).singleElement().satisfies(node -> {
+            assertThat(node.path("address").asText()).isEqualTo(heavy.address().toString());
+            assertThat(node.path("loadThen").asLong()).isLessThan(node.path("load").asLong());
+        });
     }
 
     /** What is not given is asked for, as redis-cli does, and the answers may come from a pipe. */
