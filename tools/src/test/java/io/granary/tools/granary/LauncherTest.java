@@ -9,6 +9,8 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.client.ErrorReply;
+import io.granary.tools.cluster.Deadline;
 import io.granary.tools.docs.TestDistribution;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -145,14 +147,22 @@ class LauncherTest {
             String problem = json("up").path("problem").asText();
 
             assertThat(problem).contains("the nodes run, but refuse this tool", "NOPERM", "user default on nopass", "-@all +get", "up --rescue");
-            try (Connection client = Connection.open(Address.local(port), TIMEOUT_MS)) {
-                assertThat(client.call("GET", "key")).as("the node serves its clients").isInstanceOf(Frame.Null.class);
-            }
+            // the tool may not ask whether the node has loaded its data, so it has not waited for that
+            assertThat(Deadline.inSeconds(30).await(() -> servesKeys(port))).as("the node serves its clients").isTrue();
             assertThat(json("up", "--rescue").path("ok").asBoolean()).as(Files.readString(errors)).isTrue();
             json("down");
             assertThat(json("up").path("ok").asBoolean()).as("the user keeps its rights").isTrue();
         } finally {
             json("down");
+        }
+    }
+
+    private static boolean servesKeys(int port) throws IOException {
+        try (Connection client = Connection.open(Address.local(port), TIMEOUT_MS)) {
+            return client.call("GET", "key") instanceof Frame.Null;
+        } catch (ErrorReply refusal) {
+            assertThat(refusal).hasMessageStartingWith("LOADING");
+            return false;
         }
     }
 
