@@ -139,12 +139,12 @@ public class NodeCall extends SlotCall {
         noTouch(caller.noTouch());
     }
 
-    /** The time in microseconds. It does not advance in a script. */
+    /** The time in microseconds. It does not advance in a script until the script is busy, as in Redis. So a wait for a time ends. */
     public long unixMicros() {
         if (!ofScript) {
             return services.clock().unixMicros();
         }
-        if (scriptMicros == 0) {
+        if (scriptMicros == 0 || services.condition().scriptsBusy()) {
             scriptMicros = services.clock().unixMicros();
         }
         return scriptMicros;

@@ -88,8 +88,16 @@ class BusyScriptsTest extends OnEitherServer {
 
     @Test
     void aScriptThatHasWrittenRunsToItsEnd() {
-        begin("EVAL", "redis.call('SET', KEYS[1], 1) local t = redis.call('TIME')[1] + 0 local n = 0 while n < ARGV[1] + 0 do n = n + 1 "
-                + "end redis.call('INCR', KEYS[1]) return 'done'", "1", "written", "30000000");
+        // it runs for two to three seconds, however fast the machine is: TIME advances in a busy script
+        begin("EVAL", """
+                redis.call('SET', KEYS[1], 1)
+                local till = redis.call('TIME')[1] + 3
+                while tonumber(redis.call('TIME')[1]) < till do
+                    for i = 1, 10000 do end
+                end
+                redis.call('INCR', KEYS[1])
+                return 'done'
+                """, "1", "written");
         assertThat(other.ask("SCRIPT", "KILL")).startsWith("(error) UNKILLABLE Sorry the script already executed write commands");
         assertThat(other.ask("GET", "written")).isEqualTo(BUSY.formatted("SCRIPT"));
         assertThat(caller.reply()).isEqualTo("\"done\"");

@@ -16,9 +16,9 @@ class ScriptInFailingClusterTest {
     private static final String TRANSFER = """
             redis.call('INCRBY', ARGV[1], 5)
             redis.call('CLUSTER', 'DELSLOTS', ARGV[3])
-            local deadline = redis.call('TIME')[1] + 10
+            local deadline = os.clock() + 10
             while redis.call('CLUSTER', 'INFO'):find('cluster_state:ok') do
-                assert(tonumber(redis.call('TIME')[1]) < deadline, 'the cluster stays up')
+                assert(os.clock() < deadline, 'the cluster stays up')
             end
             return redis.call('DECRBY', ARGV[2], 5)
             """;
