@@ -102,7 +102,7 @@ public final class EmbeddedNode {
             throw new IllegalStateException("the node on port " + port + " runs already");
         }
         Node started = new Node(
-                Configuration.of(arguments.toArray(String[]::new)), NodeLog.silent(), surroundings, new Shutdown());
+                Configuration.of(arguments.toArray(String[]::new)), NodeLog.ofFaults("Granary node " + port), surroundings, new Shutdown());
         try {
             started.start();
         } catch (StartFailure failure) {

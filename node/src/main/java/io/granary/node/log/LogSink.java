@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /** What a {@link NodeLog} gives its messages to. */
 interface LogSink {
 
-    /** Drops all messages. Embedded nodes use it, because the program around them has its own logging. */
+    /** Drops all messages. */
     LogSink SILENT = new LogSink() {
 
         @Override

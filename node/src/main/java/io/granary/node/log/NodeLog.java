@@ -56,9 +56,18 @@ public final class NodeLog {
         }
     }
 
-    /** A log that writes nothing, for nodes that run in a user's own program. */
+    /** A log that writes nothing. */
     public static NodeLog silent() {
-        return new NodeLog(LogSink.SILENT, new JsonLine(0), LogOutput.to(OutputStream.nullOutputStream()), false);
+        return withoutOutput(LogSink.SILENT);
+    }
+
+    /** A log for a node that runs in a user's own program. It prints only internal faults, on the standard error. */
+    public static NodeLog ofFaults(String node) {
+        return withoutOutput(new FaultSink(node));
+    }
+
+    private static NodeLog withoutOutput(LogSink sink) {
+        return new NodeLog(sink, new JsonLine(0), LogOutput.to(OutputStream.nullOutputStream()), false);
     }
 
     /** Whether lines go to a file and not to the standard output. */
