@@ -88,11 +88,26 @@ public final class Leaving {
     }
 
     /** Resets the node, which then has no data and knows no other node. Returns false if the node does not answer. */
-    public boolean reset() throws IOException {
+    public boolean reset(Deadline deadline) throws IOException {
         if (!leaver.reachable()) {
             return false;
         }
-        links.require(leaver, "CLUSTER", "RESET", "SOFT");
+        if (!deadline.await(this::resets)) {
+            throw new IOException(leaver.address() + " is no member any more, but still loads data; send it CLUSTER RESET afterwards");
+        }
         return true;
+    }
+
+    /** Sends CLUSTER RESET. Returns false while the node loads data: it has got a primary when it gave away its last slot. */
+    private boolean resets() throws IOException {
+        try {
+            links.call(leaver, "CLUSTER", "RESET", "SOFT");
+            return true;
+        } catch (ErrorReply refused) {
+            if (refused.getMessage().startsWith("LOADING ")) {
+                return false;
+            }
+            throw new IOException("node " + leaver.address() + " refuses CLUSTER RESET: " + refused.getMessage(), refused);
+        }
     }
 }

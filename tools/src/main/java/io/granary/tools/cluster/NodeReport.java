@@ -154,7 +154,12 @@ public record NodeReport(
 
     /** Whether a process answers at this address, although it may refuse the query or be busy. */
     public boolean runs() {
-        return problem == null || refused || locksOut() || problem.startsWith(LoadingText.BEGINNING) || problem.startsWith("BUSY");
+        return problem == null || refused || locksOut() || loads() || problem.startsWith("BUSY");
+    }
+
+    /** Whether the node tells its state only when it has loaded its data. */
+    public boolean loads() {
+        return problem != null && (problem.startsWith(LoadingText.BEGINNING) || problem.startsWith("LOADING "));
     }
 
     /** Whether the node runs, but does not tell its state to the user of this tool. It may serve other users. */

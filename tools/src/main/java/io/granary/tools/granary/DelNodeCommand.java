@@ -26,17 +26,17 @@ final class DelNodeCommand implements Callable<Integer> {
     @Parameters(arity = "1..2", paramLabel = "[HOST:PORT] NODE",
             description = "any node of the cluster (default: the node to remove, or the cluster of `granary up`), then the "
                     + "node to remove, by ID or address")
-    private List<String> words;
+    private List<String> words = List.of();
 
     @Mixin
-    private ClusterOptions options;
+    private ClusterOptions options = new ClusterOptions();
 
     @Override
     public Integer call() throws IOException {
         boolean named = words.size() == 2 || !options.nodeGiven() && Words.isAddress(words.getFirst());
-        Survey survey = options.cluster(named ? words.subList(0, 1) : List.of());
-        NodeReport leaver = options.node(survey, words.getLast());
         Deadline deadline = options.deadline();
+        Survey survey = surveyAfterLoading(named ? words.subList(0, 1) : List.of(), deadline);
+        NodeReport leaver = options.node(survey, words.getLast());
         Screen screen = options.screen();
         try (Links links = new Links(options.access())) {
             Leaving leaving = new Leaving(survey, leaver, links);
@@ -52,9 +52,23 @@ final class DelNodeCommand implements Callable<Integer> {
                 throw new IOException("some nodes still know " + leaver.address() + " after " + options.timeout()
                         + "; del-node may be repeated with its id");
             }
-            tell(survey, leaver, moved, leaving.reset());
+            tell(survey, leaver, moved, leaving.reset(deadline));
         }
         return ExitCode.OK;
+    }
+
+    /** A node cannot be reset while it loads. A primary that has given its last slot away loads the data of another one. */
+    private Survey surveyAfterLoading(List<String> seed, Deadline deadline) throws IOException {
+        Survey survey = options.cluster(seed);
+        NodeReport leaver = options.node(survey, words.getLast());
+        if (!leaver.loads()) {
+            return survey;
+        }
+        options.screen().say(leaver.address() + " is loading data: waiting for it");
+        if (!deadline.await(() -> Survey.of(List.of(leaver.address()), options.access()).reports().stream().noneMatch(NodeReport::loads))) {
+            throw new IOException(leaver.address() + " is still loading data after " + options.timeout() + "; nothing was changed");
+        }
+        return options.cluster(seed);
     }
 
     private void tell(Survey survey, NodeReport leaver, Map<NodeReport, NodeReport> moved, boolean reset) {

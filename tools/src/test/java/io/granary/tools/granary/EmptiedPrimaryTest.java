@@ -1,10 +1,12 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.tools.client.Address;
 import java.io.IOException;
+import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -30,6 +32,23 @@ class EmptiedPrimaryTest extends EmbeddedStories {
 
         assertThat(tell(0, "CLUSTER", "NODES")).contains("myself,slave");
         assertThat(Run.expecting(0, words).out()).contains("Nothing to move");
+        keys.assertIntact();
+    }
+
+    /** An operator removes the node right after the rebalance. */
+    @Test
+    void itIsRemovedAndResetAlthoughItLoads() throws IOException {
+        String any = cluster.node(1).address();
+        String emptied = cluster.node(0).address();
+        Keys keys = Keys.write(Address.parse(any), KEYS);
+        Run.expecting(0, "rebalance", any, "--weight", emptied + "=0");
+        await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10))
+                .until(() -> tell(0, "INFO", "persistence").contains("\nloading:1") || tell(0, "INFO", "replication").contains("link_status:up"));
+
+        assertThat(Run.expecting(0, "del-node", any, emptied, "--json").json().path("reset").asBoolean()).isTrue();
+
+        assertThat(tell(0, "CLUSTER", "NODES").lines()).hasSize(1);
+        assertThat(tell(0, "DBSIZE")).isEqualTo("0");
         keys.assertIntact();
     }
 }
