@@ -121,7 +121,13 @@ public final class Joining {
         links.require(replica, "CLUSTER", "REPLICATE", primary.id());
         return deadline.await(() -> {
             NodeReport now = NodeReport.of(replica.address(), links.access());
-            return now.reachable() && now.self().primaryId().equals(primary.id()) && now.inStep();
+            return now.reachable() && now.self().primaryId().equals(primary.id()) && now.inStep() && hasHistoryOf(now, primary, links);
         });
+    }
+
+    /** Right behind CLUSTER REPLICATE, the link that is up may still be the one to the former primary. */
+    private static boolean hasHistoryOf(NodeReport replica, NodeReport primary, Links links) {
+        NodeReport now = NodeReport.of(primary.address(), links.access());
+        return now.reachable() && now.info().text("master_replid").equals(replica.info().text("master_replid"));
     }
 }
