@@ -96,7 +96,7 @@ final class Shards {
             if (others.isClosed()) {
                 throw new CommandException(UNSERVED + ": this node stops");
             }
-            long leftMs = TimeUnit.NANOSECONDS.toMillis(endNanos - clock.nanos());
+            long leftMs = Math.ceilDiv(endNanos - clock.nanos(), TimeUnit.MILLISECONDS.toNanos(1));
             if (leftMs <= 0) {
                 throw new CommandException(UNSERVED + ": no node has answered for the slots " + missing + refusal);
             }

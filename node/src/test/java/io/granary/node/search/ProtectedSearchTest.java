@@ -103,7 +103,7 @@ class ProtectedSearchTest {
 
     @Test
     void aDeadShardWithoutAReplicaIsAClearError() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-node-timeout", "1000", "--cluster-require-full-coverage", "no");
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-require-full-coverage", "no");
                 Connection client = Connection.to(cluster.node(0).port())) {
             assertThat(client.ask("FT.CREATE", "books", "SCHEMA", "town", "TAG").text()).isEqualTo("OK");
             assertThat(client.ask("FT.SEARCH", "books", "*").items().getFirst().text()).isEqualTo("0");
@@ -111,6 +111,12 @@ class ProtectedSearchTest {
             long begun = System.nanoTime();
             assertThat(client.ask("FT.SEARCH", "books", "*", "TIMEOUT", "300").text()).isEqualTo("Timeout limit was reached");
             assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(10));
+            // only now may the others take the node for dead
+            for (int i = 0; i < 2; i++) {
+                try (Connection survivor = Connection.to(cluster.node(i).port())) {
+                    assertThat(survivor.ask("CONFIG", "SET", "cluster-node-timeout", "1000").text()).isEqualTo("OK");
+                }
+            }
             assertThat(client.ask("FT.SEARCH", "books", "*").text()).startsWith("CLUSTERDOWN Hash slot not served");
         }
     }
