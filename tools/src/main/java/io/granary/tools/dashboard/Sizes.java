@@ -122,7 +122,7 @@ final class Sizes {
     private void measure(Run now, NodePicture node) {
         String problem = null;
         try (Connection connection = Connection.open(node.address(), access)) {
-            for (int database : Databases.withKeys(node.sample().info())) {
+            for (int database : Databases.withKeys(connection::callAll)) {
                 if (database > 0) {
                     connection.call("SELECT", database);
                 }
