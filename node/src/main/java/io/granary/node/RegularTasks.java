@@ -78,8 +78,9 @@ final class RegularTasks implements AutoCloseable {
             if (node.search() != null) {
                 every(IndexUpkeep.PERIOD_MS, "search indexes of the cluster", node.search()::tick);
             }
-            every(LoadBalancer.PERIOD_MS, "the balance of the load", new LoadBalancer(
-                    node.peers()::view, node.peers().nodes(), node.base().clock(), node.base().log(), node.base().configuration())::tick);
+            LoadBalancer balancer = new LoadBalancer(
+                    node.peers()::view, node.peers().nodes(), node.base().clock(), node.base().log(), node.base().configuration());
+            every(balancer.tickMs(), "the balance of the load", balancer::tick);
             every(SLOT_STATISTICS_PERIOD_MS, "the slots' statistics", node.slotStats()::look);
         }
     }

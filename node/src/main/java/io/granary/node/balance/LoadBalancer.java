@@ -32,8 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LoadBalancer {
 
-    public static final long PERIOD_MS = 1000;
-
+    private static final long TICK_MS_MAX = 1000;
     /** So much of {@code maxmemory} may be in use after a move. */
     private static final double FULL = 0.8;
     /** After this number of measurements, a move that was ordered has failed, or takes so long that its end does not matter. */
@@ -78,6 +77,11 @@ public final class LoadBalancer {
         this.log = log;
         slotsAnHour = configuration.number("cluster-balance-slots-per-hour");
         periodMs = configuration.number("cluster-balance-period");
+    }
+
+    /** The time between two calls of {@link #tick}. It is shorter if the node has started with a short period. */
+    public long tickMs() {
+        return Math.min(TICK_MS_MAX, periodMs.value() / 2);
     }
 
     /** Called regularly on an event loop, so the work is done on another thread. */
