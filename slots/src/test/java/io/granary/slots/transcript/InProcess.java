@@ -275,18 +275,20 @@ public final class InProcess implements Conversation {
     public void configure(String directive, String value) {
         EvictionPolicy policy = settings.policy();
         long memoryMax = settings.memoryBytesMax();
+        int decayMinutes = settings.lfuDecayMinutes();
         long longest = settings.stringBytesMax();
         CollectionLimits limits = settings.limits();
         boolean compresses = settings.compressesBitmaps();
         switch (directive) {
             case "maxmemory-policy" -> policy = policy(value);
             case "maxmemory" -> memoryMax = Long.parseLong(value);
+            case "lfu-decay-time" -> decayMinutes = Integer.parseInt(value);
             case "proto-max-bulk-len" -> longest = Long.parseLong(value);
             case "bitmap-default-roaring" -> compresses = value.equals("yes");
             default -> limits = changed(limits, directive, Long.parseLong(value));
         }
         settings(new CallSettings(
-                policy, memoryMax, settings.lfuDecayMinutes(), settings.lfuLogFactor(), longest, settings.expiredKeys(),
+                policy, memoryMax, decayMinutes, settings.lfuLogFactor(), longest, settings.expiredKeys(),
                 settings.lazyExpire(), settings.lazyServerDelete(), limits, compresses));
     }
 
