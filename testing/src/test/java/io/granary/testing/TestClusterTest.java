@@ -48,9 +48,12 @@ class TestClusterTest {
 
     @Test
     void aReplicaReplacesAKilledPrimary() {
-        client.set("cart:42", "3 books");
         EmbeddedNode primary = cluster.primaryOf("cart:42");
-        await().until(() -> cluster.replicasOf(primary).stream().allMatch(EmbeddedNode::isInSync));
+        try (Jedis writer = new Jedis("127.0.0.1", primary.port(), 60_000)) {
+            writer.set("cart:42", "3 books");
+            assertThat(writer.waitReplicas(1, 30_000)).isEqualTo(1);
+        }
+        await().until(() -> !cluster.replicasOf(primary).isEmpty());
         EmbeddedNode replica = cluster.replicasOf(primary).getFirst();
 
         cluster.kill(primary);

@@ -47,12 +47,13 @@ class AofReloadTest {
             client.ask("BGREWRITEAOF");
             await().until(() -> client.ask("INFO", "persistence").text().contains("aof_rewrite_in_progress:0"));
             fill(client, "since");
+            String expiry = client.ask("PEXPIRETIME", "sincestring").text();
             String digest = client.ask("DEBUG", "DIGEST").text();
             assertThat(client.ask("DEBUG", "LOADAOF").text()).isEqualTo("OK");
             assertThat(client.ask("DEBUG", "DIGEST").text()).isEqualTo(digest);
             assertThat(client.ask("FCALL", "fbase", "0").text()).isEqualTo("called");
             assertThat(client.ask("FCALL", "fsince", "0").text()).isEqualTo("called");
-            assertThat(client.ask("TTL", "sincestring").text()).matches("999|1000");
+            assertThat(client.ask("PEXPIRETIME", "sincestring").text()).isEqualTo(expiry).isNotIn("-1", "-2");
 
             client.ask("SET", "afterwards", "value");
             assertThat(client.ask("DEBUG", "LOADAOF").text()).isEqualTo("OK");

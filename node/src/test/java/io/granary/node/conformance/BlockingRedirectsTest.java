@@ -88,7 +88,9 @@ class BlockingRedirectsTest {
                 Connection one = primary.connect(); Connection two = replica.connect()) {
             follow(one, two, primary);
             try (Wire reader = readsFromReplica(replica, two, "XREAD", "BLOCK", "0", "STREAMS", "s", "0");
-                    Wire late = readsFromReplica(replica, two, "XREAD", "BLOCK", "300", "STREAMS", "other", "0")) {
+                    Wire late = Wire.to(replica)) {
+                assertThat(late.ask("READONLY")).isEqualTo("OK");
+                late.request("XREAD", "BLOCK", "300", "STREAMS", "other", "0");
                 one.ask("XADD", "s", "1-1", "field", "value");
                 assertThat(reader.reply()).contains("\"1-1\"");
                 assertThat(late.reply()).isEqualTo("(nil)");

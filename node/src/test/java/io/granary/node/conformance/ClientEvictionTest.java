@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.slots.transcript.Connection;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -20,7 +21,11 @@ class ClientEvictionTest {
     private static Wire waiting(TestNode node, String name, int bytes) {
         Wire client = Wire.to(node);
         client.ask("CLIENT", "SETNAME", name);
-        client.send("*2\r\n$4\r\nECHO\r\n$" + 10 * MB + "\r\n" + "x".repeat(bytes));
+        try {
+            client.send("*2\r\n$4\r\nECHO\r\n$" + 10 * MB + "\r\n" + "x".repeat(bytes));
+        } catch (UncheckedIOException _) {
+            // the node has evicted the client before it had sent everything
+        }
         return client;
     }
 

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.Test;
 class LongAggregationTest {
 
     private static final int DOCUMENTS = 5000;
-    private static final int POLLS_MAX = 100_000;
 
     /** It takes much longer than a document, so the whole request takes a while. */
     private static final String LONG_CONDITION = "@n>=0" + "&&1==1".repeat(2000);
@@ -23,16 +22,18 @@ class LongAggregationTest {
 
     @Test
     void otherClientsOfTheEventLoopAreServedMeanwhile() {
-        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect(); Wire searching = Wire.to(node)) {
+        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect(); Wire searching = Wire.to(node);
+                Wire meanwhile = Wire.to(node)) {
             load(other);
-            searching.request("SET", "begun", "1");
-            searching.request("FT.AGGREGATE", "numbers", "*", "FILTER", LONG_CONDITION, "GROUPBY", "0", "REDUCE", "COUNT", "0", "AS", "all");
-            searching.request("GET", "begun");
-            int polls = 1;
-            while (other.ask("EXISTS", "begun").text().equals("0") && polls < POLLS_MAX) {
-                polls++;
-            }
-            other.ask("SET", "begun", "2");
+            meanwhile.ask("PING");
+            searching.ask("PING");
+
+            node.whileOccupied(() -> {
+                searching.request("SET", "begun", "1");
+                searching.request("FT.AGGREGATE", "numbers", "*", "FILTER", LONG_CONDITION, "GROUPBY", "0", "REDUCE", "COUNT", "0", "AS", "all");
+                searching.request("GET", "begun");
+                meanwhile.request("SET", "begun", "2");
+            });
 
             assertThat(searching.reply()).isEqualTo("OK");
             assertThat(searching.reply()).isEqualTo("1) (integer) 1\n2) 1) \"all\"\n   2) \"" + DOCUMENTS + "\"");

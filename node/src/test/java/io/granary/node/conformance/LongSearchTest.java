@@ -14,7 +14,6 @@ class LongSearchTest {
     private static final int DOCUMENTS = 3000;
     private static final int MANY = 50_000;
     private static final int COMPONENTS = 1024;
-    private static final int POLLS_MAX = 100_000;
 
     /** Each key takes much longer to read than a request of another client. */
     private static final String LONG_TEXT = "Ab ".repeat(5000);
@@ -28,18 +27,20 @@ class LongSearchTest {
 
     @Test
     void otherClientsAreServedWhileKeysAreSorted() {
-        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect(); Wire searching = Wire.to(node)) {
+        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect(); Wire searching = Wire.to(node);
+                Wire meanwhile = Wire.to(node)) {
             load(other);
-            searching.request("SET", "begun", "1");
-            searching.request("FT.SEARCH", "texts", "*", "SORTBY", "t", "DESC", "LIMIT", "0", "2", "RETURN", "1", "__key");
-            searching.request("GET", "begun");
-            int polls = 1;
-            while (other.ask("EXISTS", "begun").text().equals("0") && polls < POLLS_MAX) {
-                polls++;
-            }
-            // a key that was found and has gone is no longer in the reply
-            other.ask("DEL", "text:" + (DOCUMENTS - 1));
-            other.ask("SET", "begun", "2");
+            meanwhile.ask("PING");
+            searching.ask("PING");
+
+            node.whileOccupied(() -> {
+                searching.request("SET", "begun", "1");
+                searching.request("FT.SEARCH", "texts", "*", "SORTBY", "t", "DESC", "LIMIT", "0", "2", "RETURN", "1", "__key");
+                searching.request("GET", "begun");
+                // a key that was found and has gone is no longer in the reply
+                meanwhile.request("DEL", "text:" + (DOCUMENTS - 1));
+                meanwhile.request("SET", "begun", "2");
+            });
 
             assertThat(searching.reply()).isEqualTo("OK");
             assertThat(searching.reply()).contains("\"text:" + (DOCUMENTS - 2) + "\"").doesNotContain("\"text:" + (DOCUMENTS - 1) + "\"");

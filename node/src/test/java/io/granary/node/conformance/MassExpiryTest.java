@@ -49,14 +49,19 @@ class MassExpiryTest {
         "ZADDEX, MEMBERS, 1, ZADD k 1 stays, ZRANGE k 0 -1, 1) \"stays\"",
         "ZADDEX, MEMBERS, 1, ZADD k 1 stays, ZINCRBY k 1 stays, \"2\""})
     void otherClientsAreServedMeanwhile(String command, String group, String score, String stays, String asked, String answer) {
-        try (TestNode node = TestNode.startAt(clock, "--io-threads", "1"); Connection other = node.connect(); Wire client = Wire.to(node)) {
+        try (TestNode node = TestNode.startAt(clock, "--io-threads", "1"); Connection other = node.connect(); Wire client = Wire.to(node);
+                Wire meanwhile = Wire.to(node)) {
             other.ask("DEBUG", "SET-ACTIVE-EXPIRE", "0");
             fill(other, command, group, score);
             client.ask(stays.split(" "));
+            meanwhile.ask("PING");
             clock.advance(61_000);
 
-            client.request(asked.split(" "));
-            long seen = 0;
+            node.whileOccupied(() -> {
+                client.request(asked.split(" "));
+                meanwhile.request("INFO", "stats");
+            });
+            long seen = InfoText.parse(meanwhile.frame().text()).number("expired_subkeys");
             for (int i = 0; i < POLLS_MAX && seen == 0; i++) {
                 seen = expired(other);
             }

@@ -262,12 +262,16 @@ class SavesTest {
                 client.ask("SET", "k" + i, "v");
             }
             assertThat(persistence(client, "rdb_changes_since_last_save")).isEqualTo("20");
-            assertThat(client.ask("BGSAVE").text()).isEqualTo("Background saving started");
-            assertThat(persistence(client, "rdb_bgsave_in_progress")).isEqualTo("1");
-            assertThat(client.ask("BGSAVE").text()).isEqualTo("ERR Background save already in progress");
-            assertThat(client.ask("BGSAVE", "SCHEDULE").text()).isEqualTo("ERR Background save already in progress");
-            assertThat(client.ask("SAVE").text()).isEqualTo("ERR Background save already in progress");
-            client.ask("SET", "after", "the cut");
+            try (Wire wire = Wire.to(server)) {
+                // in one piece, so that all of them run during the save
+                wire.send("BGSAVE\r\nINFO persistence\r\nBGSAVE\r\nBGSAVE SCHEDULE\r\nSAVE\r\nSET after cut\r\n");
+                assertThat(wire.reply()).isEqualTo("Background saving started");
+                assertThat(wire.frame().text()).contains("rdb_bgsave_in_progress:1");
+                for (int i = 0; i < 3; i++) {
+                    assertThat(wire.frame().text()).isEqualTo("ERR Background save already in progress");
+                }
+                assertThat(wire.reply()).isEqualTo("OK");
+            }
             assertThat(client.ask("BGSAVE", "NOSUCH").text()).isEqualTo("ERR syntax error");
             await().until(() -> persistence(client, "rdb_bgsave_in_progress").equals("0"));
             assertThat(persistence(client, "rdb_changes_since_last_save")).isEqualTo("1");

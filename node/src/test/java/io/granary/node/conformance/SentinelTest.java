@@ -63,7 +63,7 @@ class SentinelTest {
                 bind 127.0.0.1
                 dir %s
                 sentinel monitor granary 127.0.0.1 %d 2
-                sentinel down-after-milliseconds granary 500
+                sentinel down-after-milliseconds granary 60000
                 sentinel failover-timeout granary 5000
                 """.formatted(port, folder, primaryPort));
         sentinels.add(new ProcessBuilder("redis-server", file.toString(), "--sentinel")
@@ -99,6 +99,8 @@ class SentinelTest {
         }
         nodes.remove(primary);
         primary.close();
+        // only now, so that a slow primary is not taken for a dead one
+        ports.forEach(port -> assertThat(ask(port, "SENTINEL", "SET", "granary", "down-after-milliseconds", "500")).isEqualTo("OK"));
         String promoted = "1) \"127.0.0.1\"\n2) \"" + replica.port() + "\"";
         await().atMost(PATIENCE).until(() -> ports.stream().allMatch(
                 port -> ask(port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "granary").equals(promoted)));

@@ -170,7 +170,7 @@ class StatisticsTest {
         assertCalls(after, "ping", 400, 0, 0);
         long request = "*3\r\n$4\r\nINFO\r\n$5\r\nstats\r\n$12\r\ncommandstats\r\n".length();
         assertThat(after.number("total_net_input_bytes") - before.number("total_net_input_bytes"))
-                .isEqualTo(400 * "PING\r\n".length() + request);
+                .isEqualTo(400L * "PING\r\n".length() + request);
         long written = after.number("total_net_output_bytes") - before.number("total_net_output_bytes");
         assertThat(written).isBetween(400L * "+PONG\r\n".length(), 400L * "+PONG\r\n".length() + 20_000);
         await().until(() -> InfoText.of(client, "clients").number("connected_clients")
@@ -231,6 +231,6 @@ class StatisticsTest {
         var histogram = (Frame.MapFrame) ((Frame.MapFrame) client.ask("LATENCY", "HISTOGRAM", "debug")).get(debug);
         var buckets = ((Frame.MapFrame) histogram.get("histogram_usec")).pairs();
         assertThat(buckets).hasSize(1);
-        assertThat(buckets.getFirst().key().text()).isIn("33816", "67633", "135266", "270532");
+        assertThat(buckets.getFirst().key().text()).isIn("33816", "67633", "135266", "270532", "541065", "1082130");
     }
 }

@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -126,6 +127,22 @@ public final class TestNode implements LiveServer {
 
     Node node() {
         return node;
+    }
+
+    /** Runs a step while the only event loop is occupied. The loop then finds all requests of the step at once. */
+    void whileOccupied(Runnable step) {
+        CompletableFuture<Void> begun = new CompletableFuture<>();
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        node.threads().getFirst().execute(() -> {
+            begun.complete(null);
+            ended.join();
+        });
+        begun.join();
+        try {
+            step.run();
+        } finally {
+            ended.complete(null);
+        }
     }
 
     /** The log of the node so far. */

@@ -173,8 +173,8 @@ class TrackingTest extends OnEitherServer {
 
     @Test
     void expiredKeysAreToldOf() {
-        other.ask("SET", "a", "1", "PX", "30");
-        assertThat(replies("CLIENT TRACKING ON", "GET a")).hasSize(2);
+        // time stands still in a transaction, so the key is read before it expires
+        assertThat(replies("CLIENT TRACKING ON", "MULTI", "SET a 1 PX 30", "GET a", "EXEC")).endsWith("OK 1");
         await().until(() -> other.ask("EXISTS", "a").text().equals("0"));
         assertThat(next()).isEqualTo("invalidate a");
     }

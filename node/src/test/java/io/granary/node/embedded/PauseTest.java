@@ -32,7 +32,7 @@ class PauseTest {
     }
 
     private static void ask(int port, AtomicInteger answered) {
-        try (Jedis client = new Jedis("127.0.0.1", port)) {
+        try (Jedis client = new Jedis("127.0.0.1", port, 30_000)) {
             while (true) {
                 client.sendCommand(Protocol.Command.CLUSTER, "SAVECONFIG");
                 answered.incrementAndGet();

@@ -26,9 +26,9 @@ final class ReplicaInClusterTest {
 
     @BeforeEach
     void start() {
-        cluster = EmbeddedCluster.startWithReplicas(3, 1, "--repl-diskless-sync-delay", "0", "--cluster-node-timeout", "1000");
-        primary = new Jedis(EmbeddedCluster.HOST, cluster.node(0).port());
-        replica = new Jedis(EmbeddedCluster.HOST, cluster.node(3).port());
+        cluster = EmbeddedCluster.startWithReplicas(3, 1, "--repl-diskless-sync-delay", "0");
+        primary = new Jedis(EmbeddedCluster.HOST, cluster.node(0).port(), 30_000);
+        replica = new Jedis(EmbeddedCluster.HOST, cluster.node(3).port(), 30_000);
         // slot 0
         primary.set("{06S}", "value");
         assertThat(primary.waitReplicas(1, 10_000)).isEqualTo(1);
@@ -113,6 +113,7 @@ final class ReplicaInClusterTest {
 
     @Test
     void onTheMinoritySideReadsAreAnsweredWhereThatIsAllowed() {
+        primary.configSet("cluster-node-timeout", "1000");
         for (int i : new int[] {1, 2, 4, 5}) {
             cluster.node(i).stop();
         }

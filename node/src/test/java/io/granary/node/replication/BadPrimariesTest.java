@@ -204,12 +204,11 @@ class BadPrimariesTest {
                     dialogue.say(FULL + "$" + RDB.length + "\r\n").say(RDB).say(stream).listen();
                 })) {
             StringBuffer wishes = new StringBuffer();
-            node.follow(primary.port());
-            await().until(() -> primary.connections() == 1);
             primary.script(dialogue -> {
                 wishes.append(String.join(" ", dialogue.untilPsync())).append('\n');
                 dialogue.listen();
             });
+            node.follow(primary.port());
             await().until(() -> node.log().contains(reason) && wishes.indexOf("\n") > 0);
             assertThat(node.log().contains("== CRITICAL == This replica is sending an error to its master: 'ERR "))
                     .isEqualTo(wish.equals(next(GOOD)) || reason.contains("has failed"));
@@ -297,12 +296,11 @@ class BadPrimariesTest {
                     }
                 })) {
             StringBuffer wish = new StringBuffer();
-            node.follow(primary.port());
-            await().until(() -> primary.connections() == 1);
             primary.script(dialogue -> {
                 wish.append(String.join(" ", dialogue.untilPsync()));
                 dialogue.say("+CONTINUE\r\n" + request("MULTI") + request("SET", "a", "1") + request("EXEC")).listen();
             });
+            node.follow(primary.port());
             await().until(() -> node.text("EXISTS", "a").equals("1"));
             assertThat(wish.toString()).isEqualTo(next(GOOD));
             assertThat(node.data()).hasSize(102).doesNotContainKey("0 never");

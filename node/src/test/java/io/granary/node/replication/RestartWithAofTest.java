@@ -42,7 +42,8 @@ class RestartWithAofTest {
             try (Peer replica = startHere()) {
                 replica.follow(primary.port());
                 replica.awaitLink();
-                await().until(() -> Files.exists(folder.resolve("appendonlydir/appendonly.aof.2.base.rdb")));
+                await().until(() -> Files.exists(folder.resolve("appendonlydir/appendonly.aof.2.base.rdb"))
+                        && replica.info("persistence").get("aof_rewrite_in_progress").equals("0"));
                 fill(primary, "while");
                 replica.awaitSame(primary);
             }

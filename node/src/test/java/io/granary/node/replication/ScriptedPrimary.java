@@ -27,10 +27,12 @@ final class ScriptedPrimary implements AutoCloseable {
     private final ServerSocket socket;
     private final AtomicInteger connections = new AtomicInteger();
     private final List<Socket> open = new CopyOnWriteArrayList<>();
-    private volatile Script script;
+    private final Script first;
+    private volatile Script later;
 
     ScriptedPrimary(Script script) {
-        this.script = script;
+        first = script;
+        later = script;
         try {
             socket = new ServerSocket(0, 64, InetAddress.getLoopbackAddress());
         } catch (IOException e) {
@@ -47,9 +49,9 @@ final class ScriptedPrimary implements AutoCloseable {
         return connections.get();
     }
 
-    /** Sets the script for all later connections. */
+    /** Sets the script for all connections but the first one. */
     void script(Script next) {
-        script = next;
+        later = next;
     }
 
     private void accept() {
@@ -57,15 +59,15 @@ final class ScriptedPrimary implements AutoCloseable {
             try {
                 Socket replica = socket.accept();
                 open.add(replica);
-                connections.incrementAndGet();
-                Thread.ofVirtual().start(() -> play(replica));
+                Script script = connections.incrementAndGet() == 1 ? first : later;
+                Thread.ofVirtual().start(() -> play(script, replica));
             } catch (IOException _) {
                 // the test has ended
             }
         }
     }
 
-    private void play(Socket replica) {
+    private static void play(Script script, Socket replica) {
         try (replica) {
             script.play(new Dialogue(replica));
         } catch (IOException _) {

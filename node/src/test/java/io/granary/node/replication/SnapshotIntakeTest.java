@@ -269,12 +269,11 @@ class SnapshotIntakeTest {
                     wishes.append(String.join(" ", dialogue.untilPsync())).append('\n');
                     dialogue.say("+FULLRESYNC " + ID + " 100\r\n$" + RDB.length + "\r\n").say(RDB);
                 })) {
-            node.follow(primary.port());
-            await().until(() -> primary.connections() == 1);
             primary.script(dialogue -> {
                 wishes.append(String.join(" ", dialogue.untilPsync())).append('\n');
                 dialogue.say("+CONTINUE\r\n").listen();
             });
+            node.follow(primary.port());
             awaitNewData(node);
             assertThat(wishes.toString()).isEqualTo("PSYNC ? -1\nPSYNC " + ID + " 101\n");
         }

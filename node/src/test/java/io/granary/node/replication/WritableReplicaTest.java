@@ -49,7 +49,7 @@ class WritableReplicaTest {
             replica.ask("MULTI");
             replica.ask("SET", "f", "x", "PX", "20");
             replica.ask("EXEC");
-            replica.ask("SET", "stays", "x", "PX", "20");
+            replica.ask("SET", "stays", "x", "PX", "100000");
             replica.ask("PERSIST", "stays");
             awaitNoneTracked(replica);
             assertThat(keys(replica)).isEqualTo("keys=2 keys=0");

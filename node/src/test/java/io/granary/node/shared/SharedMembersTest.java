@@ -103,8 +103,11 @@ class SharedMembersTest {
     }
 
     private static boolean hasStateOfCluster(EmbeddedNode node, String password) {
-        return on(node, password, client -> new String(
-                (byte[]) client.sendCommand(Protocol.Command.CLUSTER, "SHARED"), StandardCharsets.ISO_8859_1)).contains("formed");
+        return document(node, password).contains("formed");
+    }
+
+    private static String document(EmbeddedNode node, String password) {
+        return on(node, password, client -> new String((byte[]) client.sendCommand(Protocol.Command.CLUSTER, "SHARED"), StandardCharsets.ISO_8859_1));
     }
 
     /** The new node cannot get the state, because it lacks the password. But there is nothing to get. */
@@ -222,7 +225,7 @@ class SharedMembersTest {
             on(cluster.node(0), client -> client.aclSetUser("alice", "on"));
             on(cluster.node(0), client -> client.configSet("timeout", "77"));
             on(cluster.node(0), client -> client.functionLoad(LIBRARY));
-            awaitUsers(cluster.node(1), null, "alice", "default");
+            await().atMost(PATIENCE).until(() -> document(cluster.node(1), null).equals(document(cluster.node(0), null)));
             Path file = cluster.directory().resolve(Integer.toString(cluster.node(0).port())).resolve("nodes.conf.shared");
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("rw-------");
             cluster.nodes().forEach(EmbeddedNode::stop);
@@ -266,6 +269,8 @@ class SharedMembersTest {
             on(replica, client -> client.functionDelete("lib"));
             assertThat(libraries(cluster.node(0))).isZero();
             on(replica, client -> client.functionLoad(LIBRARY));
+            // the replica gets the library with the data, and learns a moment later that the cluster shares it
+            await().atMost(PATIENCE).until(() -> document(replica, null).equals(document(cluster.node(0), null)));
             on(replica, Jedis::clusterFailover);
             await().atMost(PATIENCE).until(() -> replica.view().myself().isPrimary());
             await().atMost(PATIENCE).ignoreExceptions().until(() -> libraries(replica) == 1);

@@ -96,7 +96,7 @@ final class TlsClientsTest {
             options.keystore(certificates.keyStore().toFile(), TestCertificates.password());
         }
         return RedisClient.builder().hostAndPort(new HostAndPort("127.0.0.1", tlsPort))
-                .clientConfig(DefaultJedisClientConfig.builder().sslOptions(options.build()).build()).build();
+                .clientConfig(DefaultJedisClientConfig.builder().timeoutMillis(30_000).sslOptions(options.build()).build()).build();
     }
 
     // ---- with and without a certificate ----

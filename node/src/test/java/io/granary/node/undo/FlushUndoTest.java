@@ -318,10 +318,11 @@ class FlushUndoTest {
 
     @Test
     void theKeysAreGivenUpWhenTheirTimeIsOver() {
-        try (LiveServer server = TestNode.start("--undo-flush-seconds", "1"); Connection client = server.connect()) {
+        try (LiveServer server = TestNode.start(); Connection client = server.connect()) {
             fill(client);
             client.ask("FLUSHALL");
             await().atMost(PATIENCE).until(() -> number(client, "deleted") > 0);
+            client.ask("CONFIG", "SET", "undo-flush-seconds", "1");
             await().atMost(PATIENCE).until(() -> number(client, "deleted") == 0);
             assertThat(undo(client)).isZero();
             client.ask("CONFIG", "SET", "undo-flush-seconds", "0");

@@ -69,8 +69,8 @@ class ReplicaLimitsTest {
 
     @Test
     void aReplicaThatFallsSilentIsLeft() {
-        try (TestNode node = start("--repl-timeout", "1"); Connection client = node.connect();
-                TestReplica replica = online(node)) {
+        try (TestNode node = start(); Connection client = node.connect(); TestReplica replica = online(node)) {
+            client.ask("CONFIG", "SET", "repl-timeout", "1");
             await().until(() -> info(client, "connected_slaves").equals("0"));
             assertThat(node.log()).contains("Disconnecting timedout replica (streaming sync): 127.0.0.1:4711");
             replica.rest();
@@ -80,9 +80,9 @@ class ReplicaLimitsTest {
     /** A replica does this while it loads a snapshot that it has received completely. */
     @Test
     void aReplicaThatSaysNothingButEmptyLinesIsNotLeft() {
-        try (TestNode node = start("--repl-timeout", "1"); Connection client = node.connect();
+        try (TestNode node = start("--repl-timeout", "2"); Connection client = node.connect();
                 TestReplica replica = online(node)) {
-            await().during(Duration.ofMillis(2500)).atMost(Duration.ofSeconds(10)).pollInterval(Duration.ofMillis(200))
+            await().during(Duration.ofMillis(4000)).atMost(Duration.ofSeconds(10)).pollInterval(Duration.ofMillis(200))
                     .until(() -> {
                         replica.send("\n");
                         return info(client, "connected_slaves").equals("1");
@@ -117,10 +117,11 @@ class ReplicaLimitsTest {
 
     @Test
     void theBacklogIsFreedAfterItsTtlWithoutReplicas() {
-        try (TestNode node = start("--repl-backlog-ttl", "1"); Connection client = node.connect()) {
+        try (TestNode node = start(); Connection client = node.connect()) {
             online(node).close();
             String id = info(client, "master_replid");
             assertThat(info(client, "repl_backlog_active")).isEqualTo("1");
+            client.ask("CONFIG", "SET", "repl-backlog-ttl", "1");
             await().until(() -> info(client, "repl_backlog_active").equals("0"));
             assertThat(info(client, "master_replid")).isNotEqualTo(id);
             assertThat(info(client, "repl_backlog_histlen")).isEqualTo("0");
