@@ -87,6 +87,11 @@ public final class Network implements AutoCloseable {
         passages.stream().filter(ProxiedConnection::hasHole).forEach(ProxiedConnection::close);
     }
 
+    /** Whether an open connection has lost bytes. */
+    boolean hasLostBytes() {
+        return passages.stream().anyMatch(ProxiedConnection::hasHole);
+    }
+
     Fate fate(int from, int to) {
         return fates.getOrDefault(new Direction(from, to), Fate.PASS);
     }

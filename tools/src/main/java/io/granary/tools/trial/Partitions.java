@@ -4,6 +4,7 @@ import io.granary.tools.cluster.Deadline;
 import io.granary.tools.trial.Writer.Loss;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 
 /** Trials in which the network separates a primary from all other nodes, including its replica, but not from its client. */
@@ -35,11 +36,12 @@ public final class Partitions {
      * @param lastBehindMs from the cut until the last of these writes
      * @param stale how many of them were acknowledged after the replica had accepted a write
      * @param refused how often the cut-off primary answered CLUSTERDOWN or MOVED
+     * @param unconfirmed writes that were acknowledged before the cut, but that no replica has confirmed
      * @param loss the writes that were acknowledged on either side of the cut, but are missing on the final primary of the
      *     shard
      */
     public record Story(
-            boolean tookOver, double tookOverMs, int behind, double lastBehindMs, int stale, int refused, Loss loss) {}
+            boolean tookOver, double tookOverMs, int behind, double lastBehindMs, int stale, int refused, int unconfirmed, Loss loss) {}
 
     /**
      * Separates a primary from the other nodes while a client writes to it. Waits until the primary refuses the client and, if
@@ -49,6 +51,7 @@ public final class Partitions {
      * @param cluster with a {@link TrialCluster#network}
      */
     public static Story tell(TrialCluster cluster, Cut cut) throws IOException {
+        Network network = Objects.requireNonNull(cluster.network());
         TrialNode victim = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(victim);
         String tag = TrialCluster.tagOf(victim);
@@ -56,13 +59,13 @@ public final class Partitions {
         try (Writer writer = Writer.startFaithful(tag, victim)) {
             TrialCluster.require(deadline.await(() -> writer.count() > WARM_WRITES), "the writer does not get going");
             long struck = System.nanoTime();
-            apply(cut, cluster, cluster.nodes().indexOf(victim));
+            apply(cut, network, cluster.nodes().size(), cluster.nodes().indexOf(victim));
             boolean takesOver = cut != Cut.DEAF;
             long tookOver = takesOver ? Trials.awaitWrites(replica, tag, deadline) : System.nanoTime();
             TrialCluster.require(deadline.await(() -> refused(writer) > 0), victim + " refuses no writes");
             long healed = System.nanoTime();
             int refused = refused(writer);
-            cluster.network().heal();
+            network.heal();
             int before = writer.count();
             cluster.awaitSettled();
             TrialCluster.require(deadline.await(() -> writer.count() > before + WARM_WRITES), "no writes after healing");
@@ -71,9 +74,10 @@ public final class Partitions {
             List<Long> behind = writer.acknowledgedBy(victim, struck, healed);
             return new Story(owner == replica, (tookOver - struck) / 1e6, behind.size(),
                     behind.isEmpty() ? 0 : (behind.getLast() - struck) / 1e6,
-                    takesOver ? writer.acknowledgedBy(victim, tookOver, healed).size() : 0, refused, writer.lost(owner));
+                    takesOver ? writer.acknowledgedBy(victim, tookOver, healed).size() : 0, refused, writer.unconfirmedBefore(struck),
+                    writer.lost(owner));
         } finally {
-            cluster.network().heal();
+            network.heal();
         }
     }
 
@@ -82,10 +86,9 @@ public final class Partitions {
         return writer.errors("CLUSTERDOWN") + writer.errors("MOVED");
     }
 
-    private static void apply(Cut cut, TrialCluster cluster, int victim) {
+    private static void apply(Cut cut, Network network, int nodes, int victim) {
         List<Integer> one = List.of(victim);
-        List<Integer> others = IntStream.range(0, cluster.nodes().size()).filter(node -> node != victim).boxed().toList();
-        Network network = cluster.network();
+        List<Integer> others = IntStream.range(0, nodes).filter(node -> node != victim).boxed().toList();
         switch (cut) {
             case BOTH_WAYS -> {
                 network.cut(one, others);

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client that writes one new key after the other into one slot, follows redirects, and remembers which writes were acknowledged
@@ -25,7 +26,7 @@ public final class Writer implements AutoCloseable {
     private static final int REPLY_TIMEOUT_MS = 500;
     private static final int PATIENT_TIMEOUT_MS = 60_000;
     /** The maximum number of acknowledged writes between two WAIT commands. */
-    static final int WRITES_PER_WAIT = 4;
+    private static final int WRITES_PER_WAIT = 4;
     private static final int WAIT_MS = 20;
     private static final long PACE_NANOS = 500_000;
     private static final int JOIN_MS = 10_000;
@@ -38,7 +39,7 @@ public final class Writer implements AutoCloseable {
     private final Set<Integer> promised = new TreeSet<>();
     private final List<Integer> unconfirmed = new ArrayList<>();
     private final Multiset<String> errors = HashMultiset.create();
-    private Connection connection;
+    private @Nullable Connection connection;
     private Address at;
     private int tried;
     private volatile boolean ended;
@@ -101,7 +102,7 @@ public final class Writer implements AutoCloseable {
                 acknowledged.put(number, new Acknowledgement(now, now - tryingSinceNanos, at));
             }
             tryingSinceNanos = 0;
-            confirm(number);
+            confirm(connection, number);
         } catch (ErrorReply refusal) {
             refused(refusal.getMessage());
         } catch (IOException _) {
@@ -110,9 +111,9 @@ public final class Writer implements AutoCloseable {
         }
     }
 
-    private void confirm(int number) throws IOException {
+    private void confirm(Connection used, int number) throws IOException {
         unconfirmed.add(number);
-        if (number % WRITES_PER_WAIT == 0 && connection.call("WAIT", 1, WAIT_MS).text().equals("1")) {
+        if (number % WRITES_PER_WAIT == 0 && used.call("WAIT", 1, WAIT_MS).text().equals("1")) {
             synchronized (this) {
                 promised.addAll(unconfirmed);
             }
@@ -184,6 +185,12 @@ public final class Writer implements AutoCloseable {
     public synchronized List<Long> acknowledgedBy(TrialNode node, long from, long to) {
         return acknowledged.values().stream().filter(each -> each.by().equals(node.address())).map(Acknowledgement::nanos)
                 .filter(nanos -> nanos - from >= 0 && nanos - to < 0).toList();
+    }
+
+    /** How many writes were acknowledged before a point of {@link System#nanoTime}, but never confirmed by a replica. */
+    synchronized int unconfirmedBefore(long nanos) {
+        return (int) acknowledged.entrySet().stream()
+                .filter(each -> each.getValue().nanos() - nanos < 0 && !promised.contains(each.getKey())).count();
     }
 
     /** The key of the last write that was acknowledged before a point of {@link System#nanoTime}. */

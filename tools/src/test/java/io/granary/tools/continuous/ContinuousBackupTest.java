@@ -72,6 +72,8 @@ class ContinuousBackupTest {
         tell("SET", "{1}user:1", "first");
         tell("SET", "{1}other", "x", "PX", 100_000_000);
         tell("ACL", "SETUSER", "ann", "on", ">first");
+        // the backup asks the other node first
+        await().until(() -> tellNode(0, "CLUSTER", "SHARED").contains("ann"));
         long first;
         long second;
         try (RunningBackup backup = RunningBackup.of(folder, Address.parse(cluster.node(0).address()))) {
@@ -79,7 +81,7 @@ class ContinuousBackupTest {
             backup.awaitSecond(first + 1);
             tell("SET", "{1}user:1", "second");
             tell("ACL", "SETUSER", "ann", "resetpass", ">second");
-            second = backup.latest() + 2;
+            second = Instant.now().getEpochSecond() + 1;
             backup.awaitSecond(second);
             tell("DEL", "{1}user:1");
             backup.awaitSecond(second + 2);
@@ -101,7 +103,7 @@ class ContinuousBackupTest {
         long second;
         try (RunningBackup backup = RunningBackup.of(folder, Address.parse(cluster.node(0).address()))) {
             tellIn(1, "SET", "{1}during", "1");
-            second = backup.latest() + 2;
+            second = Instant.now().getEpochSecond() + 1;
             backup.awaitSecond(second);
         }
         tell("FLUSHALL");
@@ -162,7 +164,7 @@ class ContinuousBackupTest {
         try (RunningBackup backup = RunningBackup.of(folder, Address.parse(cluster.node(0).address()))) {
             assertThat(backup.news()).anyMatch(line -> line.contains("appendonly.aof.1.incr.aof is damaged: it is empty"));
             tell("SET", "{1}key", "second");
-            second = backup.latest() + 2;
+            second = Instant.now().getEpochSecond() + 1;
             backup.awaitSecond(second);
         }
         assertThat(restore(second, "--match", "{1}key", "--prefix", "b:").out()).contains("Restored 1 key");

@@ -1,9 +1,8 @@
 package io.granary.tools.docker;
 
 import com.github.dockerjava.api.DockerClient;
+import io.granary.node.embedded.NodePorts;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,8 +24,6 @@ final class ComposeCluster implements AutoCloseable {
     static final int NODES = 6;
 
     private static final int BUILD_MINUTES_MAX = 15;
-    private static final int PREFIX_LEAST = 1100;
-    private static final int PREFIX_MOST = 2200;
 
     private final int portPrefix = freePortPrefix();
     private final String network = "172.30." + ThreadLocalRandom.current().nextInt(80, 250);
@@ -77,23 +74,9 @@ final class ComposeCluster implements AutoCloseable {
         }
     }
 
-    /** The published ports are this number and a digit from 1 to 6. */
+    /** The published ports are this number and a digit from 1 to 6. The standalone ports are greater by 10000, so they are free, too. */
     private static int freePortPrefix() {
-        int prefix;
-        do {
-            prefix = ThreadLocalRandom.current().nextInt(PREFIX_LEAST, PREFIX_MOST);
-        } while (!isFree(prefix));
-        return prefix;
-    }
-
-    private static boolean isFree(int prefix) {
-        return IntStream.rangeClosed(1, NODES).allMatch(node -> {
-            try (ServerSocket _ = new ServerSocket(10 * prefix + node, 1, InetAddress.getLoopbackAddress())) {
-                return true;
-            } catch (IOException _) {
-                return false;
-            }
-        });
+        return Math.ceilDiv(NodePorts.next(NODES + 10), 10);
     }
 
     void up() {

@@ -1,6 +1,7 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.tools.backup.Backup;
@@ -8,8 +9,11 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -20,7 +24,8 @@ class BackupDuringMoveTest extends EmbeddedStories {
 
     private static final Access ACCESS = Access.within(5000);
     private static final int KEYS = 500;
-    private static final int DELAY_MICROS = 4000;
+    /** Holds a move until the test takes the delay away. */
+    private static final int DELAY_MICROS = 1_000_000;
 
     @TempDir
     private Path folder;
@@ -55,8 +60,13 @@ class BackupDuringMoveTest extends EmbeddedStories {
         tell(0, "CONFIG", "SET", "rdb-key-save-delay", DELAY_MICROS);
         tell(0, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 8000, "NODE", id(1));
 
-        assertThat(Run.expecting(0, "backup", any.toString(), folder.toString()).out())
-                .contains("is still running: waiting for it").contains("Backup of 2 primaries");
+        StringWriter out = new StringWriter();
+        CompletableFuture<Run> backup = CompletableFuture.supplyAsync(() -> Run.printingTo(out, "backup", any.toString(), folder.toString()));
+        await().atMost(Duration.ofMinutes(1)).until(() -> backup.isDone() || out.toString().contains("is still running"));
+        tell(0, "CONFIG", "SET", "rdb-key-save-delay", 0);
+
+        assertThat(backup.join().code()).as(backup.join().toString()).isZero();
+        assertThat(out.toString()).contains("is still running: waiting for it").contains("Backup of 2 primaries");
 
         Run.expecting(0, "call", any.toString(), "--only-primaries", "FLUSHALL");
         assertThat(Run.expecting(1, "backup", any.toString(), folder.toString()).err())

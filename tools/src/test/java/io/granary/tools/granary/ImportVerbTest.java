@@ -106,6 +106,9 @@ class ImportVerbTest {
     @Test
     void clientsOfTheServerLoseNoChange() throws Exception {
         source.ask("DEL", "queue");
+        // a counter that begins anew must not reach the value that has moved: equal values pass for one key
+        int first = 1_000_000;
+        source.ask("SET", "counter", first);
         AtomicBoolean stop = new AtomicBoolean();
         AtomicInteger sent = new AtomicInteger();
         Thread client = Thread.ofVirtual().start(() -> {
@@ -135,7 +138,7 @@ class ImportVerbTest {
             }
         }
         // a part that was counted anew after the first one had moved stays at the server
-        assertThat(here + there).isEqualTo(sent.get());
+        assertThat(here + there).isEqualTo(first + sent.get());
     }
 
     private static int number(String text) {

@@ -133,7 +133,7 @@ class MembershipVerbsTest {
             Run.expecting(0, "add-node", node, any);
             Run.expecting(0, "del-node", any, node);
             for (int i = 0; i < 2; i++) {
-                assertThat(Run.expecting(1, "add-node", node, any, "--timeout", "1").err())
+                assertThat(Run.expecting(1, "add-node", node, any, "--timeout", "3").err())
                         .contains("one that was removed is let in again a minute later");
             }
         }

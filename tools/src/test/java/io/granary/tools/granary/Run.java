@@ -15,7 +15,11 @@ import picocli.CommandLine;
 public record Run(int code, String out, String err) {
 
     public static Run of(String... arguments) {
-        StringWriter out = new StringWriter();
+        return printingTo(new StringWriter(), arguments);
+    }
+
+    /** A run whose output another thread can read meanwhile. */
+    static Run printingTo(StringWriter out, String... arguments) {
         StringWriter err = new StringWriter();
         CommandLine line = GranaryCli.commandLine(arguments);
         line.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));

@@ -35,6 +35,7 @@ class TargetFailedOverTest extends EmbeddedStories {
         Survey before = Survey.spreadingFrom(List.of(Address.parse(any)), ACCESS);
         Plan plan = new Plan(List.of(new Move(id(0), id(1), List.of(new SlotRange(SLOT, SLOT)))));
         Run.expecting(0, "failover", any, id(4));
+        cluster.awaitOk();
 
         assertThatThrownBy(() -> new PlanRun(
                 before, plan, ACCESS, new MoveStyle(true, 10, 5000, false), SlotCosts.equal()).run())

@@ -61,6 +61,8 @@ class UndoVerbTest extends EmbeddedStories {
     void newPrimariesBringTheKeysBack() throws IOException {
         startAndFlush();
         Run.expecting(0, "failover", any, any);
+        // undo prints a further line if the former primary has no link to its successor yet
+        cluster.awaitOk();
 
         assertThat(Run.expecting(0, "undo", any).out()).isEqualTo("3,000 keys are back\n");
         keys.assertIntact();
@@ -102,7 +104,10 @@ class UndoVerbTest extends EmbeddedStories {
         cluster.node(1).start();
         await().atMost(PATIENCE).until(cluster.node(1)::isInSync);
         Run.expecting(0, "failover", any, cluster.node(1).address());
-        await().atMost(PATIENCE).until(() -> cluster.node(0).isInSync() && cluster.node(2).isInSync());
+        for (int replica : new int[] {0, 2}) {
+            await().atMost(PATIENCE).untilAsserted(() -> assertThat(tell(replica, "INFO", "replication"))
+                    .contains("master_port:" + cluster.node(1).port(), "master_link_status:up"));
+        }
         assertThat(Run.expecting(0, "undo", any).out()).isEqualTo("1 key is back\n");
         tell(1, "DEL", "a");
 

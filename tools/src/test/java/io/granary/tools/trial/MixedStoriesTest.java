@@ -121,6 +121,7 @@ class MixedStoriesTest extends ClusterStories {
     void aReplicaOfRedisFollowsWhileSlotsMoveToItsPrimary() throws IOException {
         TrialNode source = ledByUs(redis);
         TrialNode target = ledByUs(ours);
+        new SlotOwners(cluster).awaitAgreement();
         TrialNode replica = cluster.replicaOf(target);
         assertThat(replica.program()).isEqualTo(Program.REDIS);
         int slot = TrialCluster.view(source).stream().filter(NodeEntry::myself).findFirst().orElseThrow()

@@ -2,6 +2,7 @@ package io.granary.tools.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -103,6 +104,7 @@ class NetworkTest {
     void aConnectionThatLostBytesIsBrokenOffWhenTheNetworkHeals() throws IOException {
         network.cut(DIALLER, TARGET);
         write(dialled, FRAME);
+        await().until(network::hasLostBytes);
         hearsNothing(accepted);
         network.heal();
         assertThat(accepted.getInputStream().read()).isEqualTo(-1);

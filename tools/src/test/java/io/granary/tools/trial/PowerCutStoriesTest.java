@@ -43,7 +43,9 @@ class PowerCutStoriesTest extends ClusterStories {
         await().until(() -> writers.values().stream().allMatch(writer -> writer.count() > WRITES)
                 && System.nanoTime() - begun > 2 * lostMsMax * 1_000_000);
         long cut = System.nanoTime();
-        cluster.nodes().parallelStream().forEach(TrialNode::kill);
+        // all get the signal before any is waited for, so that no replica takes over in between
+        cluster.nodes().forEach(node -> ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroyForcibly));
+        cluster.nodes().forEach(TrialNode::kill);
         writers.values().forEach(Writer::stop);
         long synced = lostMsMax == 0 ? System.nanoTime() : cut - lostMsMax * 1_000_000;
         for (TrialNode node : cluster.nodes()) {

@@ -34,6 +34,11 @@ class QuorumStoriesTest extends ClusterStories {
     @BeforeEach
     void settle() throws IOException {
         cluster.awaitSettled();
+        // a replica that has just connected does not count yet, and may not be elected
+        for (TrialNode primary : cluster.primaries()) {
+            assertThat(Deadline.inSeconds(PATIENCE_MS / 1000).await(() -> primary.info("replication").number("write_quorum_replicas") == 1))
+                    .as("%s has a quorum", primary).isTrue();
+        }
     }
 
     @Test
@@ -88,9 +93,6 @@ class QuorumStoriesTest extends ClusterStories {
         TrialNode primary = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(primary);
         String key = TrialCluster.tagOf(primary) + ":waits";
-        // a replica that has just connected does not count yet, and may not be elected
-        assertThat(Deadline.inSeconds(PATIENCE_MS / 1000)
-                .await(() -> primary.info("replication").number("write_quorum_replicas") == 1)).isTrue();
         replica.pause();
         try (Connection impatient = Connection.open(primary.address(), SHORT_MS)) {
             assertThatThrownBy(() -> impatient.call("SET", key, "1")).isInstanceOf(IOException.class);

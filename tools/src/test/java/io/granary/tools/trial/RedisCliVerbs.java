@@ -214,13 +214,13 @@ abstract class RedisCliVerbs extends ClusterStories {
     @Order(7)
     void callAsksEveryNodeAndSetTimeoutTellsThem() throws IOException {
         assertThat(redisCli("call", one.address(), "CONFIG", "GET", "cluster-node-timeout").lines()
-                .filter(line -> line.contains(Integer.toString(NODE_TIMEOUT_MS)))).hasSize(4);
+                .filter(line -> line.endsWith(Integer.toString(NODE_TIMEOUT_MS)))).hasSize(4);
         assertThat(redisCli("call", one.address(), "PING", "--cluster-only-masters").lines()
                 .filter(line -> line.contains("PONG"))).hasSize(3);
         String told = RedisTools.printed(folder, "--cluster", "set-timeout", one.address().toString(), "6000");
         assertThat(told).contains("New node timeout set.");
         assertThat(redisCli("call", one.address(), "CONFIG", "GET", "cluster-node-timeout").lines()
-                .filter(line -> line.contains("6000"))).hasSize(4);
+                .filter(line -> line.endsWith("6000"))).hasSize(4);
     }
 
     @Test

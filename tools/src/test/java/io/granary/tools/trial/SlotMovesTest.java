@@ -102,7 +102,7 @@ class SlotMovesTest extends MovingSlots {
         List<String> keys = keys("still:", 3000, slot -> slot <= 1000);
         fill(source, keys);
         List<String> before = digests(source, keys);
-        try (CheckedLoad load = CheckedLoad.start(addresses(), slot -> slot <= 1000, 2, 100, 500_000)) {
+        try (CheckedLoad load = CheckedLoad.startConfirmed(addresses(), slot -> slot <= 1000, 2, 100, 500_000)) {
             source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 1000, "NODE", id(1));
             awaitState(source, "success");
             load.stop();

@@ -102,6 +102,7 @@ class UpgradeVerbTest extends ClusterStories {
             assertThat(operator.faults()).isEmpty();
             assertThat(operator.restarts()).doesNotHaveDuplicates().containsExactlyInAnyOrder(Operator.addresses(cluster));
             assertThat(done.get("restarts")).hasSize(3);
+            cluster.awaitSettled();
             assertThat(Run.expecting(0, "check", any).out()).contains("The cluster is ok");
         }
     }
