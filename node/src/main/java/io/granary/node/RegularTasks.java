@@ -81,6 +81,7 @@ final class RegularTasks implements AutoCloseable {
             LoadBalancer balancer = new LoadBalancer(
                     node.peers()::view, node.peers().nodes(), node.base().clock(), node.base().log(), node.base().configuration());
             every(balancer.tickMs(), "the balance of the load", balancer::tick);
+            loops.urgentWhile(balancer::isUrgent);
             every(SLOT_STATISTICS_PERIOD_MS, "the slots' statistics", node.slotStats()::look);
         }
     }

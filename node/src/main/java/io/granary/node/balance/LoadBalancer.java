@@ -22,6 +22,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,11 +33,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LoadBalancer {
 
-    private static final long TICK_MS_MAX = 1000;
+    private static final long TICK_MS = 1000;
+    private static final long FAST_TICK_MS = 100;
     /** So much of {@code maxmemory} may be in use after a move. */
     private static final double FULL = 0.8;
     /** After this number of measurements, a move that was ordered has failed, or takes so long that its end does not matter. */
     private static final int TURNS_FOR_A_MOVE = 10;
+    /** A move gets at least this time, however short the period is. */
+    private static final long MOVE_MS_LEAST = 30_000;
     private static final String CPU = "cpu-usec";
     private static final String MEMORY = "memory-bytes";
 
@@ -61,7 +65,7 @@ public final class LoadBalancer {
         private long measuredNanos;
         private boolean measures;
         private @Nullable Move ordered;
-        private int turnsSince;
+        private long orderedNanos;
         private String obstacle = "";
 
         Watch(ClusterView seen) {
@@ -81,7 +85,12 @@ public final class LoadBalancer {
 
     /** The time between two calls of {@link #tick}. It is shorter if the node has started with a short period. */
     public long tickMs() {
-        return Math.min(TICK_MS_MAX, periodMs.value() / 2);
+        return periodMs.value() < TICK_MS ? FAST_TICK_MS : TICK_MS;
+    }
+
+    /** Whether a rest of the node would delay a measurement. */
+    public boolean isUrgent() {
+        return slotsAnHour.value() > 0 && periodMs.value() < TICK_MS;
     }
 
     /** Called regularly on an event loop, so the work is done on another thread. */
@@ -135,7 +144,7 @@ public final class LoadBalancer {
         Optional<Move> next = its.balance.next(clock.unixMs(), all, its.bytes, (int) slotsAnHour.value());
         if (next.isPresent()) {
             its.ordered = next.get();
-            its.turnsSince = 0;
+            its.orderedNanos = clock.nanos();
             order(next.get(), now);
         }
     }
@@ -159,10 +168,12 @@ public final class LoadBalancer {
     }
 
     /** Whether the slots of the latest move still belong to their former owner. */
-    private static boolean isOnItsWay(Watch its, ClusterView now) {
+    private boolean isOnItsWay(Watch its, ClusterView now) {
         Move ordered = its.ordered;
         NodeView owner = ordered == null ? null : now.owner(ordered.slots().first());
-        if (ordered == null || owner == null || !owner.id().hex().equals(ordered.source().id()) || its.turnsSince++ == TURNS_FOR_A_MOVE) {
+        long tookMs = TimeUnit.NANOSECONDS.toMillis(clock.nanos() - its.orderedNanos);
+        boolean overdue = tookMs > Math.max(MOVE_MS_LEAST, TURNS_FOR_A_MOVE * periodMs.value());
+        if (ordered == null || owner == null || !owner.id().hex().equals(ordered.source().id()) || overdue) {
             its.ordered = null;
             return false;
         }

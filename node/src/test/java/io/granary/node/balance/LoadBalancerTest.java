@@ -159,19 +159,21 @@ class LoadBalancerTest {
             EmbeddedNode replica = cluster.nodes().stream().skip(3).filter(node -> !node.view().myself().primary().equals(measuring))
                     .max(Comparator.comparing(node -> node.id().hex())).orElseThrow();
             SlotSet slots = replica.view().ownedBy(replica.view().node(replica.view().myself().primary()));
-            String key = IntStream.range(0, Slot.COUNT).mapToObj(i -> "list:" + i)
-                    .filter(name -> slots.contains(Slot.of(name.getBytes(StandardCharsets.US_ASCII)))).findFirst().orElseThrow();
+            // a single busy slot would not move anyway
+            List<String> keys = IntStream.range(0, Slot.COUNT).mapToObj(i -> "list:" + i)
+                    .filter(name -> slots.contains(Slot.of(name.getBytes(StandardCharsets.US_ASCII)))).limit(10).toList();
             try (Connection client = Connection.to(replica.port())) {
                 client.ask("READONLY");
-                assertThat(client.ask("EVAL_RO", "local till = os.clock() + 0.5 while os.clock() < till do end return 1", "1", key).text()).isEqualTo("1");
+                for (String key : keys) {
+                    assertThat(client.ask("EVAL_RO", "local till = os.clock() + 0.2 while os.clock() < till do end", "1", key).isError()).isFalse();
+                }
                 set(cluster, "2000");
                 // the load counts from the tenth measurement on
                 await().pollDelay(Duration.ofSeconds(3)).until(() -> exports(cluster) == 0);
                 assertThat(client.ask("CLUSTER", "FAILOVER").text()).isEqualTo("OK");
                 await().atMost(PATIENCE).until(() -> replica.view().myself().isPrimary());
             }
-            int before = owned(cluster, cluster.nodes().indexOf(replica)).size();
-            await().during(Duration.ofSeconds(3)).atMost(PATIENCE).until(() -> owned(cluster, cluster.nodes().indexOf(replica)).size() == before);
+            await().during(Duration.ofSeconds(3)).atMost(PATIENCE).until(() -> owned(cluster, cluster.nodes().indexOf(replica)).equals(slots));
         }
     }
 }
