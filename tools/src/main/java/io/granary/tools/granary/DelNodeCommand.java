@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Leaving;
 import io.granary.tools.cluster.Links;
@@ -59,16 +60,27 @@ final class DelNodeCommand implements Callable<Integer> {
 
     /** A node cannot be reset while it loads. A primary that has given its last slot away loads the data of another one. */
     private Survey surveyAfterLoading(List<String> seed, Deadline deadline) throws IOException {
+        if (seed.contains(words.getLast())) {
+            awaitLoaded(options.seeds(seed).addresses().getFirst(), deadline);
+        }
         Survey survey = options.cluster(seed);
         NodeReport leaver = options.node(survey, words.getLast());
         if (!leaver.loads()) {
             return survey;
         }
-        options.screen().say(leaver.address() + " is loading data: waiting for it");
-        if (!deadline.await(() -> Survey.of(List.of(leaver.address()), options.access()).reports().stream().noneMatch(NodeReport::loads))) {
-            throw new IOException(leaver.address() + " is still loading data after " + options.timeout() + "; nothing was changed");
-        }
+        awaitLoaded(leaver.address(), deadline);
         return options.cluster(seed);
+    }
+
+    private void awaitLoaded(Address node, Deadline deadline) throws IOException {
+        Deadline.Condition loaded = () -> Survey.of(List.of(node), options.access()).reports().stream().noneMatch(NodeReport::loads);
+        if (loaded.holds()) {
+            return;
+        }
+        options.screen().say(node + " is loading data: waiting for it");
+        if (!deadline.await(loaded)) {
+            throw new IOException(node + " is still loading data after " + options.timeout() + "; nothing was changed");
+        }
     }
 
     private void tell(Survey survey, NodeReport leaver, Map<NodeReport, NodeReport> moved, boolean reset) {

@@ -9,6 +9,8 @@ import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A primary that gives its last slot away becomes a replica, and answers LOADING while it gets the data of its primary. */
 class EmptiedPrimaryTest extends EmbeddedStories {
@@ -35,9 +37,10 @@ class EmptiedPrimaryTest extends EmbeddedStories {
         keys.assertIntact();
     }
 
-    /** An operator removes the node right after the rebalance. */
-    @Test
-    void itIsRemovedAndResetAlthoughItLoads() throws IOException {
+    /** An operator removes the node right after the rebalance, and names another node or only this one. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void itIsRemovedAndResetAlthoughItLoads(boolean namesAnother) throws IOException {
         String any = cluster.node(1).address();
         String emptied = cluster.node(0).address();
         Keys keys = Keys.write(Address.parse(any), KEYS);
@@ -45,8 +48,9 @@ class EmptiedPrimaryTest extends EmbeddedStories {
         await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10))
                 .until(() -> tell(0, "INFO", "persistence").contains("\nloading:1") || tell(0, "INFO", "replication").contains("link_status:up"));
 
-        assertThat(Run.expecting(0, "del-node", any, emptied, "--json").json().path("reset").asBoolean()).isTrue();
+        Run removed = namesAnother ? Run.expecting(0, "del-node", any, emptied, "--json") : Run.expecting(0, "del-node", emptied, "--json");
 
+        assertThat(removed.json().path("reset").asBoolean()).isTrue();
         assertThat(tell(0, "CLUSTER", "NODES").lines()).hasSize(1);
         assertThat(tell(0, "DBSIZE")).isEqualTo("0");
         keys.assertIntact();
