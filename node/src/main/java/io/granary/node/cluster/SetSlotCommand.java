@@ -267,7 +267,7 @@ final class SetSlotCommand implements AutoCloseable {
             }
             return services.ask(wish.request(keysLeft(keyspace, wish)));
         } catch (RuntimeException stopped) {
-            log.warning("SETSLOT was not carried out", stopped);
+            log.warning("SETSLOT was not carried out: " + stopped);
             return new Output.Answer(0, null, "ERR the server is shutting down");
         }
     }

@@ -212,7 +212,7 @@ public final class Replication implements AutoCloseable {
         try {
             task.run();
         } catch (HeldLongException busy) {
-            log.warning("A change of the role failed: " + busy, busy);
+            log.warning("A change of the role failed: " + busy);
         } catch (RuntimeException | Error fault) {
             faults.report("a change of the role", fault);
         }
