@@ -116,7 +116,7 @@ final class Execution {
         call.begin(caller, settings(caller));
     }
 
-    /** Begins a script of a client. The time does not advance while the script runs. */
+    /** Begins a script of a client. The time by which keys expire does not advance while the script runs. */
     void beginScript(Caller caller, long scriptNowMs) {
         time.begin(scriptNowMs);
         call.begin(caller, settings(caller));

@@ -139,7 +139,7 @@ public class NodeCall extends SlotCall {
         noTouch(caller.noTouch());
     }
 
-    /** The time in microseconds. It does not advance in a script until the script is busy, as in Redis. So a wait for a time ends. */
+    /** The time in microseconds. In a script it advances only while a script of this node is busy. So a wait for a time ends, as in Redis. */
     public long unixMicros() {
         if (!ofScript) {
             return services.clock().unixMicros();

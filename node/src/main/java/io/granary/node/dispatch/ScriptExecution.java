@@ -20,7 +20,7 @@ public interface ScriptExecution {
     /** What all dispatchers of the node share. */
     DispatchServices services();
 
-    /** Begins a script of a client. The time does not advance while the script runs. */
+    /** Begins a script of a client. The time by which keys expire does not advance while the script runs. */
     void begin(Caller caller, long nowMs);
 
     /** Runs a command and passes on its encoded reply. */
