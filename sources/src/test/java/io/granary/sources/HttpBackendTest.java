@@ -87,6 +87,10 @@ final class HttpBackendTest {
     @Test
     void aSilentConnectionIsReplacedAfterTheFirstRequestWithoutAnAnswer(@TempDir Path folder) throws Exception {
         try (Http2Server server = new Http2Server(100, folder); Backend backend = open(server, "3")) {
+            // the first handshake of a JVM may take seconds
+            try (Backend patient = open(server, "60")) {
+                patient.load(key("a"));
+            }
             assertThat(backend.load(key("a"))).isInstanceOf(Row.Text.class);
             int before = server.connections();
             server.fallSilent();

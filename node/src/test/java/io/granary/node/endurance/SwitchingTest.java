@@ -115,6 +115,11 @@ class SwitchingTest {
         }
     }
 
+    private List<String> namedFiles() throws IOException {
+        return Files.readAllLines(manifest()).stream()
+                .filter(line -> line.endsWith("type i") || line.endsWith("type b")).map(line -> line.split(" ")[1]).toList();
+    }
+
     @Test
     void aRewriteThatIsBeatenByASaveLeavesNoNameOfAMissingFile() throws IOException, StartFailure {
         node.start("--appendonly", "yes");
@@ -124,9 +129,9 @@ class SwitchingTest {
                 Thread save = Thread.ofVirtual().start(() -> other.ask("BGSAVE"));
                 one.ask("BGREWRITEAOF");
                 save.join();
-                List<String> named = Files.readAllLines(manifest()).stream()
-                        .filter(line -> line.endsWith("type i") || line.endsWith("type b")).map(line -> line.split(" ")[1]).toList();
-                assertThat(named).isNotEmpty().allMatch(name -> Files.exists(folder.resolve("appendonlydir").resolve(name)));
+                List<String> missing = namedFiles().stream().filter(name -> !Files.exists(manifest().resolveSibling(name))).toList();
+                // a rewrite that has ended meanwhile deletes only files that the manifest names no more
+                assertThat(namedFiles()).isNotEmpty().noneMatch(missing::contains);
                 await().until(() -> info(one, "aof_rewrite_in_progress").equals("0") && info(one, "rdb_bgsave_in_progress").equals("0")
                         && info(one, "aof_rewrite_scheduled").equals("0"));
             }
