@@ -75,7 +75,8 @@ final class TlsClusterTest {
 
             String kept = keyOf(one, "kept");
             assertThat(ask(one, "SET", kept, "3")).isEqualTo("OK");
-            assertThat(ask(one, "WAIT", "1", "10000")).isEqualTo("1");
+            // WAIT would not wait for the write, because each call has a connection of its own
+            await().atMost(PATIENCE).until(() -> ask(replica, "DBSIZE").equals(ask(one, "DBSIZE")));
             one.stop();
             await().atMost(PATIENCE).until(() -> replica.view().myself().is(NodeFlag.PRIMARY) && two.view().ok());
             assertThat(ask(two, "GET", kept)).isEqualTo("3");

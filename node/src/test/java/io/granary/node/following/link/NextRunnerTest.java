@@ -32,6 +32,7 @@ class NextRunnerTest {
             refuseWrites(source);
             ask(first, "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source.port()));
             awaitWrites(source);
+            awaitCopy(first);
 
             // each runner has begun to take over when the other one follows it
             refuseWrites(source);
@@ -43,10 +44,14 @@ class NextRunnerTest {
             awaitWrites(source);
 
             // only the node that fails knows that the cluster has taken over, and a client has written there
+            awaitCopy(first);
             String copies = fact(source, "sync_full");
             ask(first, "CLUSTER", "FOLLOW", "END");
-            ask(first, "SET", KEY, "value");
-            ask(first, "WAIT", "1", "1000");
+            // WAIT waits only for the writes of its own connection
+            try (Connection client = Connection.to(first.port())) {
+                assertThat(client.ask("SET", KEY, "value").text()).isEqualTo("OK");
+                assertThat(client.ask("WAIT", "1", "20000").text()).isEqualTo("1");
+            }
             first.stop();
             await().atMost(LONG).until(() -> cluster.nodes().stream().anyMatch(node -> node.isRunning() && node.view().isMine(Target.CLUSTER_HOME)));
             first.start();
@@ -77,6 +82,11 @@ class NextRunnerTest {
 
     private static void awaitWrites(RedisServer source) {
         await().atMost(LONG).until(() -> source.ask("CONFIG", "GET", REPLICAS).items().getLast().text().equals("0"));
+    }
+
+    /** A take-over begins only when the copy is complete. Until then, another runner would begin a new copy, which deletes all keys. */
+    private static void awaitCopy(EmbeddedNode runner) {
+        await().atMost(LONG).until(() -> ask(runner, "CLUSTER", "FOLLOW", "STATUS").contains("\"phase\":\"following\",\"keys\""));
     }
 
     private static String fact(RedisServer source, String name) {
