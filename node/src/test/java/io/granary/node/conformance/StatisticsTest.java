@@ -231,6 +231,6 @@ class StatisticsTest {
         var histogram = (Frame.MapFrame) ((Frame.MapFrame) client.ask("LATENCY", "HISTOGRAM", "debug")).get(debug);
         var buckets = ((Frame.MapFrame) histogram.get("histogram_usec")).pairs();
         assertThat(buckets).hasSize(1);
-        assertThat(buckets.getFirst().key().text()).isIn("33816", "67633", "135266", "270532", "541065", "1082130");
+        assertThat(buckets.getFirst().key().text()).isIn("33816", "67633", "135266", "270532");
     }
 }

@@ -14,10 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -37,8 +33,7 @@ import java.util.stream.Stream;
  *
  * <p>A line with {@code >} is a request, quoted as for redis-cli; the lines behind it, up to an empty line, a comment, a
  * directive or the next request, are the reply as redis-cli shows it. {@code (in any order)} lets the elements of a flat
- * array come in any order, and a reply behind {@code ~} is a regular expression. From the second line on, {@code ~} is for one line.
- * If the clock of the server runs, a reply to TTL may be less by the seconds that have passed since the transcript began. Directives:
+ * array come in any order, and a reply behind {@code ~} is a regular expression. From the second line on, {@code ~} is for one line. Directives:
  *
  * <ul>
  *   <li>{@code @since 7.4}: the next request is only for servers with the texts of this version or a later one;
@@ -56,7 +51,6 @@ public final class Transcript {
 
     private static final String ANY_ORDER = "(in any order)";
     private static final String PATTERN = "~ ";
-    private static final Pattern SECONDS = Pattern.compile("\\(integer\\) (\\d+)");
 
     private sealed interface Step {}
 
@@ -187,13 +181,12 @@ public final class Transcript {
 
     /** Holds the conversation, from an empty server on; fails on the first reply that differs. */
     public void play(Conversation server) {
-        LongSupplier passedMs = timeAt(server);
         server.resp3(false);
         server.ask(CommandLine.split("SELECT 0"));
         server.ask(CommandLine.split("FLUSHALL"));
         for (Step step : steps) {
             switch (step) {
-                case Exchange exchange -> play(exchange, server, passedMs);
+                case Exchange exchange -> play(exchange, server);
                 case Protocol(boolean resp3) -> server.resp3(resp3);
                 case Setting(String directive, String value, Servers servers) -> {
                     if (servers.include(server)) {
@@ -224,44 +217,26 @@ public final class Transcript {
             }));
             exchanges.add(step instanceof Exchange exchange ? exchange : null);
         }
-        LongSupplier passedMs = timeAt(server);
         List<Frame> replies = server.askAll(requests);
         for (int i = 0; i < replies.size(); i++) {
             if (exchanges.get(i) != null) {
-                check(exchanges.get(i), replies.get(i), passedMs);
+                check(exchanges.get(i), replies.get(i));
             }
         }
     }
 
-    /** Measures the time in ms that passes for a server. */
-    private static LongSupplier timeAt(Conversation server) {
-        long begunNanos = System.nanoTime();
-        return server instanceof InProcess ? () -> 0 : () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNanos);
-    }
-
-    private void play(Exchange exchange, Conversation server, LongSupplier passedMs) {
+    private void play(Exchange exchange, Conversation server) {
         if (exchange.servers.include(server)) {
-            check(exchange, server.ask(CommandLine.split(exchange.request)), passedMs);
+            check(exchange, server.ask(CommandLine.split(exchange.request)));
         }
     }
 
-    private void check(Exchange exchange, Frame reply, LongSupplier passedMs) {
+    private void check(Exchange exchange, Frame reply) {
         List<String> answer = List.of(CliText.of(reply).split("\n"));
-        if (!matches(exchange.reply, answer) && !isLaterTtl(exchange, answer, passedMs)) {
+        if (!matches(exchange.reply, answer)) {
             throw new AssertionError(name + ":" + exchange.line + ": > " + exchange.request
                     + "\nexpected:\n" + String.join("\n", exchange.reply) + "\nreceived:\n" + String.join("\n", answer));
         }
-    }
-
-    /** TTL rounds, so it tells a second less after half a second. */
-    private static boolean isLaterTtl(Exchange exchange, List<String> answer, LongSupplier passedMs) {
-        Matcher expected = SECONDS.matcher(String.join("\n", exchange.reply));
-        Matcher told = SECONDS.matcher(String.join("\n", answer));
-        if (!exchange.request.startsWith("TTL ") || !expected.matches() || !told.matches()) {
-            return false;
-        }
-        long less = Long.parseLong(expected.group(1)) - Long.parseLong(told.group(1));
-        return less > 0 && less <= (passedMs.getAsLong() + 501) / 1000;
     }
 
     private static boolean matches(List<String> expected, List<String> answer) {

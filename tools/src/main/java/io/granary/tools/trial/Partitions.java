@@ -36,12 +36,11 @@ public final class Partitions {
      * @param lastBehindMs from the cut until the last of these writes
      * @param stale how many of them were acknowledged after the replica had accepted a write
      * @param refused how often the cut-off primary answered CLUSTERDOWN or MOVED
-     * @param unconfirmed writes that were acknowledged before the cut, but that no replica has confirmed
      * @param loss the writes that were acknowledged on either side of the cut, but are missing on the final primary of the
      *     shard
      */
     public record Story(
-            boolean tookOver, double tookOverMs, int behind, double lastBehindMs, int stale, int refused, int unconfirmed, Loss loss) {}
+            boolean tookOver, double tookOverMs, int behind, double lastBehindMs, int stale, int refused, Loss loss) {}
 
     /**
      * Separates a primary from the other nodes while a client writes to it. Waits until the primary refuses the client and, if
@@ -74,8 +73,7 @@ public final class Partitions {
             List<Long> behind = writer.acknowledgedBy(victim, struck, healed);
             return new Story(owner == replica, (tookOver - struck) / 1e6, behind.size(),
                     behind.isEmpty() ? 0 : (behind.getLast() - struck) / 1e6,
-                    takesOver ? writer.acknowledgedBy(victim, tookOver, healed).size() : 0, refused, writer.unconfirmedBefore(struck),
-                    writer.lost(owner));
+                    takesOver ? writer.acknowledgedBy(victim, tookOver, healed).size() : 0, refused, writer.lost(owner));
         } finally {
             network.heal();
         }

@@ -26,7 +26,7 @@ public final class Writer implements AutoCloseable {
     private static final int REPLY_TIMEOUT_MS = 500;
     private static final int PATIENT_TIMEOUT_MS = 60_000;
     /** The maximum number of acknowledged writes between two WAIT commands. */
-    private static final int WRITES_PER_WAIT = 4;
+    static final int WRITES_PER_WAIT = 4;
     private static final int WAIT_MS = 20;
     private static final long PACE_NANOS = 500_000;
     private static final int JOIN_MS = 10_000;
@@ -185,12 +185,6 @@ public final class Writer implements AutoCloseable {
     public synchronized List<Long> acknowledgedBy(TrialNode node, long from, long to) {
         return acknowledged.values().stream().filter(each -> each.by().equals(node.address())).map(Acknowledgement::nanos)
                 .filter(nanos -> nanos - from >= 0 && nanos - to < 0).toList();
-    }
-
-    /** How many writes were acknowledged before a point of {@link System#nanoTime}, but never confirmed by a replica. */
-    synchronized int unconfirmedBefore(long nanos) {
-        return (int) acknowledged.entrySet().stream()
-                .filter(each -> each.getValue().nanos() - nanos < 0 && !promised.contains(each.getKey())).count();
     }
 
     /** The key of the last write that was acknowledged before a point of {@link System#nanoTime}. */

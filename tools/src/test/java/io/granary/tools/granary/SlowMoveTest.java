@@ -27,7 +27,7 @@ class SlowMoveTest extends EmbeddedStories {
     @Test
     void isWaitedForAndShowsHowFarItIs() throws IOException {
         Run done = Run.expecting(0, "reshard", cluster.node(1).address(), "--from", id(0), "--to", id(1), "--slots", "8192",
-                "--yes", "--timeout", "5");
+                "--yes", "--timeout", "2");
 
         assertThat(done.out()).containsPattern(
                 "[1-9][\\d,]* of 8,192 slots \\([1-9]\\d? %\\), [1-9][\\d,]* slots/s, [1-9][\\d,]* keys/s, \\d+ s left");

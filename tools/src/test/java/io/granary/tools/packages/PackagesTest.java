@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The packages for Linux as a server has them: in a folder that no user may change, and without a JDK. */
 @Tag("distribution")
-@Timeout(300)
+@Timeout(60)
 @EnabledOnOs(OS.LINUX)
 class PackagesTest {
 

@@ -41,7 +41,7 @@ class PartitionStoriesTest extends ThreeShards {
             softly.assertThat(story.loss().promised()).as("writes that a replica has confirmed").isPositive();
             softly.assertThat(story.loss().broken()).as("of them, lost").isZero();
             softly.assertThat(story.loss().lost()).as("lost beside what was acknowledged within the lease")
-                    .isLessThanOrEqualTo(story.behind() + story.unconfirmed());
+                    .isLessThanOrEqualTo(story.behind() + Writer.WRITES_PER_WAIT);
         });
     }
 

@@ -127,7 +127,17 @@ class FollowClusterTest {
 
     /** Moves the first slots from one node to another. */
     private static void move(EmbeddedCluster cluster, int from, int to, int last) throws IOException {
-        MoveOrders.move(cluster.node(from), cluster.node(to), last, LONG);
+        EmbeddedNode target = cluster.node(to);
+        try (Connection owner = Connection.to(cluster.node(from).port())) {
+            // right after a move, the other nodes may not know the owner yet
+            await().atMost(LONG).untilAsserted(() -> assertThat(owner.ask(
+                    "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", Integer.toString(last), "NODE", target.id().hex()).text()).isEqualTo("OK"));
+            await().atMost(LONG).untilAsserted(() -> assertThat(target.view().isMine(0))
+                    .as("%s", owner.ask("CLUSTER", "GETSLOTMIGRATIONS")).isTrue());
+            // until it knows this, the old owner does not take the slots back
+            await().atMost(LONG).untilAsserted(() -> assertThat(owner.ask("CLUSTER", "GETSLOTMIGRATIONS").items().getFirst().toString())
+                    .contains("success"));
+        }
     }
 
     /** The name and the number of keys of the copy of each link. */

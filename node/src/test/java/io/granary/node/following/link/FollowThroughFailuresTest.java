@@ -116,7 +116,12 @@ class FollowThroughFailuresTest {
     private static void moveSlots(EmbeddedCluster cluster) throws IOException {
         NodeId owner = cluster.node(1).view().owner(0).id();
         EmbeddedNode source = cluster.nodes().stream().filter(node -> node.id().equals(owner)).findFirst().orElseThrow();
-        MoveOrders.move(source, cluster.node(1), 2000, LONG);
+        try (Connection connection = Connection.to(source.port())) {
+            Frame answer = connection.ask(
+                    "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "2000", "NODE", cluster.node(1).id().hex());
+            assertThat(answer.isError()).as("%s", answer).isFalse();
+        }
+        await().atMost(LONG).until(() -> cluster.node(1).view().isMine(0));
     }
 
     private static String offset(RedisServer server) {

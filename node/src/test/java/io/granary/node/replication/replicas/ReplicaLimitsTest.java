@@ -98,17 +98,13 @@ class ReplicaLimitsTest {
             client.ask("DEBUG", "POPULATE", "200000", "key", "16");
             replica.read(Integer.parseInt(info(client, "master_repl_offset")));
             client.ask("CONFIG", "SET", "maxmemory", "1mb");
-            // the removals come in portions: ten in a second, and only one if the node rests
-            int pauses = 0;
-            int rests = 0;
+            long longestNanos = 0;
             for (int i = 0; i < 2000; i++) {
                 long begun = System.nanoTime();
                 replica.read(1000);
-                long waitedMs = Duration.ofNanos(System.nanoTime() - begun).toMillis();
-                pauses += waitedMs >= 50 ? 1 : 0;
-                rests += waitedMs >= 600 ? 1 : 0;
+                longestNanos = Math.max(longestNanos, System.nanoTime() - begun);
             }
-            assertThat(2 * rests).as("%d of %d pauses were long", rests, pauses).isLessThanOrEqualTo(pauses);
+            assertThat(Duration.ofNanos(longestNanos)).isLessThan(Duration.ofMillis(600));
         }
     }
 
