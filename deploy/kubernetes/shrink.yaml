@@ -1,4 +1,4 @@
-# Empties the last pods before the cluster shrinks: docs/kubernetes.md, "Shrink".
+# Empties the last pods before the cluster shrinks: docs/operating/kubernetes.md, "Shrink".
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -2,13 +2,13 @@ package io.granary.node;
 
 import io.granary.node.cluster.SlotStatsCommand;
 import io.granary.node.dispatch.ObservedCalls;
-import io.granary.node.following.FollowCommands;
+import io.granary.node.features.following.FollowCommands;
+import io.granary.node.features.search.SearchService;
+import io.granary.node.features.source.KeySources;
+import io.granary.node.features.undo.FlushUndo;
 import io.granary.node.metrics.LatencyEvents;
 import io.granary.node.metrics.SlowLog;
-import io.granary.node.search.SearchService;
-import io.granary.node.source.KeySources;
 import io.granary.node.standalone.StandaloneCommands;
-import io.granary.node.undo.FlushUndo;
 import org.jspecify.annotations.Nullable;
 
 /**

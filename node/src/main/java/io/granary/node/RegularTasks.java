@@ -1,15 +1,15 @@
 package io.granary.node;
 
-import io.granary.node.balance.LoadBalancer;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
+import io.granary.node.features.balance.LoadBalancer;
+import io.granary.node.features.search.IndexUpkeep;
+import io.granary.node.features.search.LinkFile;
+import io.granary.node.features.search.TemporaryIndexes;
+import io.granary.node.features.undo.FlushUndo;
 import io.granary.node.network.EventLoops;
-import io.granary.node.search.IndexUpkeep;
-import io.granary.node.search.LinkFile;
-import io.granary.node.search.TemporaryIndexes;
 import io.granary.node.slotmigration.SlotMigrations;
 import io.granary.node.snapshot.LoadingLog;
-import io.granary.node.undo.FlushUndo;
 import io.granary.slots.keyspace.HeldLongException;
 
 /**

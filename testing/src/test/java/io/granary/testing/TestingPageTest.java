@@ -10,10 +10,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** docs/testing.md shows tests of an application that is built and tested with Granary. */
+/** docs/features/testing.md shows tests of an application that is built and tested with Granary. */
 class TestingPageTest {
 
-    private static final Path PAGE = Path.of("../docs/testing.md");
+    private static final Path PAGE = Path.of("../docs/features/testing.md");
     private static final Path TESTS = Path.of("applications/spring-boot-4/src/test/java/shop");
     private static final Pattern EXAMPLE = Pattern.compile("<!-- (\\w+\\.java) -->\n```java\n.*?```", Pattern.DOTALL);
 

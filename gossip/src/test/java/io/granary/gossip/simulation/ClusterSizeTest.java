@@ -35,7 +35,7 @@ final class ClusterSizeTest {
         assertThat(perNodeAndSecond).isBetween(200.0, 400.0);
     }
 
-    /** Prints one line of the table in docs/adr/0008. */
+    /** Prints one line of the table in docs/internals/adr/0008. */
     @ParameterizedTest
     @ValueSource(ints = {10, 100, 300, 1000})
     @Tag("soak")

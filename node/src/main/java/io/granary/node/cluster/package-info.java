@@ -4,7 +4,7 @@
  * heartbeat.
  *
  * <p>A thread of its own carries out the outputs of the machine, and publishes an immutable {@code ClusterView} that every event
- * loop reads from one field (docs/adr/0003). {@code ClusterReplication} carries out the machine's decisions about the role on
+ * loop reads from one field (docs/internals/adr/0003). {@code ClusterReplication} carries out the machine's decisions about the role on
  * another thread: promote, follow, pause writes.
  */
 package io.granary.node.cluster;

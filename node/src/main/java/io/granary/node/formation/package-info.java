@@ -5,6 +5,6 @@
  *
  * <p>{@code FormationPlan} decides what to do, from the node's own view and the seeds' answers to CLUSTER NODES. The first seed
  * founds the cluster, but only when all seeds answer and are empty. A node takes its share of the slots only while no node knows an
- * owner of them (docs/adr/0010). The same thread reconnects members whose address has changed.
+ * owner of them (docs/internals/adr/0010). The same thread reconnects members whose address has changed.
  */
 package io.granary.node.formation;

@@ -17,6 +17,6 @@
  * the source asks the target for the outcome until the target has claimed the slots or refused them for good ({@code GrantPoller}).
  * It continues to ask after a restart. The other primaries store the grant. If a replica is elected in place of the source or the
  * target, they tell it of the grant, and it finishes the hand-over ({@code RemoteGrants}, {@code HandOverRecovery}).
- * docs/protocols/slot-hand-over.md has the details.
+ * docs/internals/protocols/slot-hand-over.md has the details.
  */
 package io.granary.node.slotmigration;

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Compares the throughput of two event loops with that of one. Everything runs in this process without sockets, so that the load
  * generator takes no core from the event loops. Each event loop has a client that sends pipelines of 16 requests for random keys. The
- * test prints the figures for docs/adr/0001.
+ * test prints the figures for docs/internals/adr/0001.
  */
 @Tag("soak")
 class LoopScalingTest {
@@ -46,7 +46,7 @@ class LoopScalingTest {
     private static final int BATCHES = 4096;
     private static final int ROUNDS = 3;
     private static final long ROUND_NANOS = 700_000_000L;
-    /** docs/adr/0001 has the usual figures, which are higher. */
+    /** docs/internals/adr/0001 has the usual figures, which are higher. */
     private static final double FACTOR_LEAST = 1;
     private static final int STRIPES = 1024;
     private static final int BACKLOG_BYTES = 1 << 20;

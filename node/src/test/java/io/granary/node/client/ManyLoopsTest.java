@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Predicts the throughput of many event loops from measurements with two, and prints the table of docs/benchmarks.md.
+ * Predicts the throughput of many event loops from measurements with two, and prints the table of docs/reference/benchmarks.md.
  *
  * <p>First, each of two event loops has slots of its own. Then they take turns on all slots, so each request finds its lock, its table and its
  * record in the cache of the other core. With N event loops and random keys, this happens to (N - 1) / N of all requests.
@@ -60,10 +60,10 @@ class ManyLoopsTest {
     private static final long ROUND_NANOS = 400_000_000L;
     private static final int BACKLOG_BYTES = 1 << 20;
     private static final int[] LOOPS = {2, 4, 8, 16};
-    /** The CPU time of the kernel for a request at pipeline 16, from the section "GET and SET" of docs/benchmarks.md: half of 750 ns. */
+    /** The CPU time of the kernel for a request at pipeline 16, from the section "GET and SET" of docs/reference/benchmarks.md: half of 750 ns. */
     private static final double KERNEL_NANOS = 375;
     private static final int SET_BYTES = 121;
-    /** With 16 event loops. docs/benchmarks.md has the usual figure, which is higher. */
+    /** With 16 event loops. docs/reference/benchmarks.md has the usual figure, which is higher. */
     private static final double SPEEDUP_LEAST = 8;
 
     /** A log that keeps nothing: the least that event loops must share to agree on an order. */

@@ -11,7 +11,7 @@ class ConfigurationReferenceTest {
     /** Run this test with {@code -Dgranary.write-docs=true} to write the page again. */
     @Test
     void theReferenceIsWrittenFromTheTable() throws IOException {
-        Path page = Path.of("..", "docs", "configuration.md");
+        Path page = Path.of("..", "docs", "reference", "configuration.md");
         if (Boolean.getBoolean("granary.write-docs")) {
             Files.createDirectories(page.getParent());
             Files.writeString(page, ConfigurationReference.markdown());

@@ -88,7 +88,7 @@ class CommandTableTest {
     /** Run this test with {@code -Dgranary.write-docs=true} to write the page again. */
     @Test
     void theReferenceIsWrittenFromTheTable() throws IOException {
-        Path page = Path.of("..", "docs", "commands.md");
+        Path page = Path.of("..", "docs", "reference", "commands.md");
         String text = CommandReference.markdown(node.node().table());
         if (Boolean.getBoolean("granary.write-docs")) {
             Files.writeString(page, text);

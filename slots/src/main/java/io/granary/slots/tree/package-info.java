@@ -31,6 +31,6 @@
  * snapshot has not read yet.
  *
  * <p>The rest of the server sees a large value as a sequence of small ones, one for each leaf ({@code PackedParts}). If a command
- * changes the value before a running snapshot has read it, the command copies only one leaf and the path to it (docs/adr/0012).
+ * changes the value before a running snapshot has read it, the command copies only one leaf and the path to it (docs/internals/adr/0012).
  */
 package io.granary.slots.tree;

@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisClusterClient;
 
-/** Each second that a continuous backup has contains the confirmed writes of its time, from all shards: docs/cli.md. */
+/** Each second that a continuous backup has contains the confirmed writes of its time, from all shards: docs/reference/cli.md. */
 final class ContinuousBackups implements Feature {
 
     private static final int WRITERS = 3;

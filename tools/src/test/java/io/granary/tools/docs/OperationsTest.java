@@ -37,7 +37,7 @@ class OperationsTest {
     private static final Path REPOSITORY = Path.of("").toAbsolutePath().getParent();
     /** In this order a story continues from one page on the next. */
     private static final List<Path> PAGES = Stream.of("setup", "operate", "troubleshooting", "move-in")
-            .map(name -> REPOSITORY.resolve("docs").resolve(name + ".md")).toList();
+            .map(name -> REPOSITORY.resolve("docs/operating").resolve(name + ".md")).toList();
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Duration PAUSE = Duration.ofMillis(200);
     private static final int STORIES_AT_ONCE = 3;
@@ -87,7 +87,7 @@ class OperationsTest {
     /** An alert on a name that no node tells would never be raised. */
     @Test
     void alertsAskForNamesThatExist() throws IOException, InterruptedException {
-        String page = Files.readString(REPOSITORY.resolve("docs/operate.md"));
+        String page = Files.readString(REPOSITORY.resolve("docs/operating/operate.md"));
         Set<String> asked = new TreeSet<>();
         Matcher expression = Pattern.compile("(?m)^ +expr: (.*)$").matcher(page);
         while (expression.find()) {
@@ -133,7 +133,7 @@ class OperationsTest {
             result = shell.run(step.command());
         }
         if (!isAsWritten(result, pattern)) {
-            fail("docs/" + step.place() + ": $ " + shell.withAddresses(step.command()) + "\nexit status "
+            fail("docs/operating/" + step.place() + ": $ " + shell.withAddresses(step.command()) + "\nexit status "
                     + result.status() + ", printed:\n" + result.printed() + "\n--- the page says:\n" + expected);
         }
     }

@@ -14,10 +14,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** The second half of docs/cli.md says what the verbs say of themselves. */
+/** The second half of docs/reference/cli.md says what the verbs say of themselves. */
 class CliReferenceTest {
 
-    private static final Path PAGE = Path.of("../docs/cli.md");
+    private static final Path PAGE = Path.of("../docs/reference/cli.md");
     private static final String MARK = "<!-- From here on written from the verbs by CliReferenceTest. -->\n";
 
     private final CommandSpec granary = GranaryCli.commandLine().getCommandSpec();

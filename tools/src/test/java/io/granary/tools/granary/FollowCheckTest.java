@@ -150,7 +150,7 @@ class FollowCheckTest {
         }
     }
 
-    /** The rights that docs/move-in.md names. */
+    /** The rights that docs/operating/move-in.md names. */
     @Test
     void theRightsOfAReplicaAndOfAnOperatorAreEnough(@TempDir Path folder) throws IOException {
         TrialNode server = server(folder);

@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * A cluster of the last release is upgraded node by node, as docs/operate.md describes it, while clients change values of all types and
+ * A cluster of the last release is upgraded node by node, as docs/operating/operate.md describes it, while clients change values of all types and
  * use the standalone server. Nodes of both versions hand over shards and slots to each other. Skipped without
  * {@code -Dgranary.released}.
  */

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** With {@code cluster-write-quorum majority} no acknowledged write is lost, and no client reads an older value: docs/setup.md. */
+/** With {@code cluster-write-quorum majority} no acknowledged write is lost, and no client reads an older value: docs/operating/setup.md. */
 final class AcknowledgedWrites implements Feature {
 
     private static final int KEYS = 3;

@@ -12,7 +12,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An index over all slots has each key exactly once, also while slots move and primaries fail, and every node finds the same: docs/search.md. Some
+ * An index over all slots has each key exactly once, also while slots move and primaries fail, and every node finds the same: docs/features/search.md. Some
  * keys never change, so every search has to find all of them. A node of the last release does no harm, but it cannot search.
  */
 final class ClusterSearch implements Feature {

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** A key of the same name has another value in each database, and all of them move with the slot: docs/databases.md. */
+/** A key of the same name has another value in each database, and all of them move with the slot: docs/features/databases.md. */
 final class Databases implements Feature {
 
     private static final String KEY = "of-each-database";

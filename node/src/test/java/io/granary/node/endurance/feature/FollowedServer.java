@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 
 /**
  * The cluster, or a standalone server inside it, repeats every change of a redis-server once and in order, whatever happens to the nodes:
- * docs/move-in.md. No other feature may use the same keys.
+ * docs/operating/move-in.md. No other feature may use the same keys.
  */
 final class FollowedServer implements Feature {
 

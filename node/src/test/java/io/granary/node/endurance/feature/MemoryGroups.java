@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A full cache stays within its limit and takes no job from a queue: docs/memory-groups.md. */
+/** A full cache stays within its limit and takes no job from a queue: docs/features/memory-groups.md. */
 final class MemoryGroups implements Feature {
 
     private static final int LIMIT = 200_000;

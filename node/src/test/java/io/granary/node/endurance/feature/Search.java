@@ -11,7 +11,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
-/** A search sees every write before it, and finds exactly the keys that have the value: docs/search.md. */
+/** A search sees every write before it, and finds exactly the keys that have the value: docs/features/search.md. */
 final class Search extends StandaloneFeature {
 
     private static final int KEYS = 200;

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 
 /**
  * Users, functions and settings that are changed on any node are soon the same on all nodes, and the latest change wins:
- * docs/shared-state.md.
+ * docs/features/shared-state.md.
  */
 final class SharedState implements Feature {
 

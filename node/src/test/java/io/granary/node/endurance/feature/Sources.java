@@ -3,8 +3,8 @@ package io.granary.node.endurance.feature;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.source.SourceFile;
-import io.granary.node.source.WebService;
+import io.granary.node.features.source.SourceFile;
+import io.granary.node.features.source.WebService;
 import io.granary.resp.Frame;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A source loads missing keys, and gets the latest value of each changed key: docs/sources.md. */
+/** A source loads missing keys, and gets the latest value of each changed key: docs/features/sources.md. */
 final class Sources implements Feature {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

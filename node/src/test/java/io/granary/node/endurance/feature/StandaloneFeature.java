@@ -6,7 +6,7 @@ import io.granary.resp.Frame;
 import java.io.IOException;
 import java.util.List;
 
-/** What programs without cluster support do at the standalone port: docs/standalone-port.md. They notice no planned change. */
+/** What programs without cluster support do at the standalone port: docs/features/standalone-port.md. They notice no planned change. */
 abstract class StandaloneFeature implements Feature {
 
     /** The slot that has the keys of the first standalone server. */

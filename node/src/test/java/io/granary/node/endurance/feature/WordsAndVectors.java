@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The commands of an index over all slots that merge more than rows, such as FT.HYBRID and the cursors of FT.AGGREGATE, count each key exactly once, also
- * while slots move and primaries fail: docs/search.md. Half of the keys never change, so each request has to find all of them.
+ * while slots move and primaries fail: docs/features/search.md. Half of the keys never change, so each request has to find all of them.
  */
 final class WordsAndVectors implements Feature {
 

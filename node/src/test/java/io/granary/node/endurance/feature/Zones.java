@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * With {@code cluster-write-quorum zones} no acknowledged write is lost, and all nodes know the zone of each: docs/setup.md. A node that
+ * With {@code cluster-write-quorum zones} no acknowledged write is lost, and all nodes know the zone of each: docs/operating/setup.md. A node that
  * starts again has lost what CONFIG SET had changed, so an operator sets it again and again.
  */
 final class Zones implements Feature {

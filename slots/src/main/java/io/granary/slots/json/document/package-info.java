@@ -6,6 +6,6 @@
  * bytes of a small document lie in the record of its key, those of a large one in a {@link io.granary.slots.tree.ByteTree}.
  * {@link io.granary.slots.json.document.Document} reads both. This package must not depend on keys or commands.
  *
- * <p>The leaves of a {@code ByteTree} may end anywhere, also within a value (docs/adr/0014).
+ * <p>The leaves of a {@code ByteTree} may end anywhere, also within a value (docs/internals/adr/0014).
  */
 package io.granary.slots.json.document;

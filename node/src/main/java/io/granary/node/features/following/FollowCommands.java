@@ -1,0 +1,174 @@
+package io.granary.node.features.following;
+
+import static io.granary.slots.command.CommandFlag.ADMIN;
+import static io.granary.slots.command.CommandFlag.NOSCRIPT;
+import static io.granary.slots.command.CommandFlag.NO_ASYNC_LOADING;
+import static io.granary.slots.command.CommandFlag.NO_MULTI;
+import static io.granary.slots.command.CommandFlag.STALE;
+
+import io.granary.node.dispatch.DeferredReply;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.features.following.FollowPlan.Phase;
+import io.granary.slots.command.Arguments;
+import io.granary.slots.command.Body;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Errors;
+import io.granary.slots.command.Group;
+import io.granary.slots.keyspace.StandaloneDatabases;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** CLUSTER FOLLOW, with which operators and tools let the cluster follow a server, and CLUSTER FOLLOWED for the nodes themselves. */
+public final class FollowCommands {
+
+    private static final int PORT_MAX = 65535;
+    private static final CommandException NOTHING = Errors.err("This cluster follows no server");
+
+    private final boolean clustered;
+    private final Following following;
+    private final PlanChanges plans;
+    private final FollowedCommand followed;
+    private final Body<NodeCall> reports;
+
+    /** @param reports runs CLUSTER FOLLOW STATUS and REACHED */
+    public FollowCommands(
+            boolean clustered, Following following, PlanChanges plans, FollowedCommand followed, Body<NodeCall> reports) {
+        this.clustered = clustered;
+        this.following = following;
+        this.plans = plans;
+        this.followed = followed;
+        this.reports = reports;
+    }
+
+    public List<Command<NodeCall>> table() {
+        return Command.family(Group.CLUSTER,
+                Command.of("CLUSTER FOLLOW", "subcommand:string [argument:string ...]", inCluster(this::run))
+                        .doc("Granary 0.1.0", "O(1)", "Lets the cluster repeat all changes of a server outside, until it takes over.")
+                        .flags(ADMIN, STALE, NO_ASYNC_LOADING, NOSCRIPT, NO_MULTI),
+                Command.of("CLUSTER FOLLOWED", "subcommand:string [argument:string ...]", inCluster(followed::run))
+                        .doc("Granary 0.1.0", "Depends on the subcommand.",
+                                "An internal command. Brings the changes of a server that the cluster follows to the owners of the slots.")
+                        .system()
+                        .flags(ADMIN, STALE, NO_ASYNC_LOADING, NOSCRIPT, NO_MULTI));
+    }
+
+    private Body<NodeCall> inCluster(Body<NodeCall> body) {
+        return call -> {
+            if (!clustered || call.caller().standalone()) {
+                throw Errors.err("This instance has cluster support disabled");
+            }
+            body.run(call);
+        };
+    }
+
+    private void run(NodeCall call) {
+        if (call.is(2, "START")) {
+            FollowPlan plan = new Words(call).plan();
+            answer(call, () -> plans.start(plan));
+        } else if (call.is(2, "END") && call.argc() == 3) {
+            answer(call, () -> end(Phase.ENDED));
+        } else if (call.is(2, "STOP") && call.argc() == 3) {
+            answer(call, () -> end(Phase.STOPPED));
+        } else if (call.is(2, "STOP") && call.argc() == 4 && call.is(3, "DISCARD")) {
+            answer(call, this::discard);
+        } else {
+            reports.run(call);
+        }
+    }
+
+    private static void answer(NodeCall call, Supplier<@Nullable String> task) {
+        DeferredReply.answer(call, work -> Thread.ofVirtual().name("follow").start(work), () -> {
+            try {
+                return task.get();
+            } catch (CommandException refusal) {
+                return refusal.text();
+            }
+        });
+    }
+
+    private @Nullable String end(Phase phase) {
+        FollowPlan plan = following.plan();
+        if (plan == null) {
+            throw NOTHING;
+        }
+        if (!plan.hasEnded()) {
+            following.agree(plan.in(phase));
+        }
+        return null;
+    }
+
+    private @Nullable String discard() {
+        FollowPlan plan = following.plan();
+        if (plan == null || plan.hasEnded()) {
+            throw NOTHING;
+        }
+        return plans.discard(plan);
+    }
+
+    /** The arguments of {@code CLUSTER FOLLOW START host port [TLS] [AUTH username password] [STANDALONE n] [LEAVEOUT entry ...]}. */
+    private static final class Words {
+
+        private final NodeCall call;
+        private boolean tls;
+        private String username = "";
+        private String password = "";
+        private int standaloneServer = -1;
+        private final List<String> leaveOut = new ArrayList<>();
+
+        Words(NodeCall call) {
+            this.call = call;
+        }
+
+        FollowPlan plan() {
+            if (call.argc() < 5) {
+                throw Errors.SYNTAX;
+            }
+            String host = text(3);
+            int port = Arguments.integer32(call.request(), 4);
+            if (host.isEmpty() || port < 1 || port > PORT_MAX) {
+                throw Errors.err("Invalid address of the server to follow");
+            }
+            int at = 5;
+            while (at < call.argc()) {
+                at = option(at);
+            }
+            return new FollowPlan(
+                    Phase.PREPARING, host, port, tls, username, password, standaloneServer, leaveOut, FollowPlan.termAt(call.nowMs()));
+        }
+
+        private int option(int at) {
+            int left = call.argc() - at - 1;
+            if (call.is(at, "TLS")) {
+                tls = true;
+                return at + 1;
+            }
+            if (call.is(at, "AUTH") && left >= 2) {
+                username = text(at + 1);
+                password = text(at + 2);
+                return at + 3;
+            }
+            if (call.is(at, "STANDALONE") && left >= 1) {
+                int number = Arguments.integer32(call.request(), at + 1);
+                if (number < 1 || number > StandaloneDatabases.SERVERS) {
+                    throw Errors.err("There are standalone servers 1 to " + StandaloneDatabases.SERVERS);
+                }
+                standaloneServer = number - 1;
+                return at + 2;
+            }
+            if (call.is(at, "LEAVEOUT") && left >= 1) {
+                for (int i = at + 1; i < call.argc(); i++) {
+                    leaveOut.add(text(i));
+                }
+                return call.argc();
+            }
+            throw Errors.SYNTAX;
+        }
+
+        private String text(int argument) {
+            return call.request().toText(argument);
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.granary.node.features.following;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which server the cluster follows, as its nodes have agreed.
+ *
+ * @param phase whether the plan is in force
+ * @param host the source, or one node of the cluster that is the source
+ * @param port its port for clients
+ * @param tls whether the source is reached with TLS
+ * @param username the login at the source; empty for the default user
+ * @param password empty for none
+ * @param standaloneServer the standalone server inside the cluster that gets the copy; -1 for the databases of the cluster
+ * @param leaveOut what is not copied, such as {@code type:TSDB-TYPE} or {@code command:ts.*}
+ * @param firstTerm the number of the first copy. A copy that has to begin again has the next number. Later plans have higher numbers
+ */
+public record FollowPlan(
+        Phase phase, String host, int port, boolean tls, String username, String password, int standaloneServer, List<String> leaveOut,
+        long firstTerm) {
+
+    /** The numbers of copies that begin in the same millisecond differ in these bits. */
+    public static final int TERM_BITS = 12;
+
+    private static final int WORDS_BEFORE_LEAVE_OUT = 8;
+
+    public enum Phase {
+        /** The nodes refuse the writes of clients already. */
+        PREPARING,
+        /** The nodes repeat the changes of the source. */
+        FOLLOWING,
+        /** The nodes delete the copy, and still refuse the writes of clients. */
+        DISCARDING,
+        /** The nodes have taken over. */
+        ENDED,
+        /** An operator has stopped the copy or the following, or the plan could not begin. */
+        STOPPED
+    }
+
+    public FollowPlan {
+        leaveOut = List.copyOf(leaveOut);
+    }
+
+    /** The first number of copies that begin at a time. */
+    public static long termAt(long unixMs) {
+        return unixMs << TERM_BITS;
+    }
+
+    /** Whether the nodes repeat the changes of the source. */
+    public boolean isInForce() {
+        return phase == Phase.FOLLOWING;
+    }
+
+    /** Whether clients may write again. */
+    public boolean hasEnded() {
+        return phase == Phase.ENDED || phase == Phase.STOPPED;
+    }
+
+    FollowPlan in(Phase next) {
+        boolean ends = next == Phase.ENDED || next == Phase.STOPPED;
+        return new FollowPlan(next, host, port, tls, username, ends ? "" : password, standaloneServer, leaveOut, firstTerm);
+    }
+
+    /** The plan as the shared document has it. */
+    List<String> words() {
+        List<String> words = new ArrayList<>(List.of(
+                phase.name(), host, Integer.toString(port), Boolean.toString(tls), username, password,
+                Integer.toString(standaloneServer), Long.toString(firstTerm)));
+        words.addAll(leaveOut);
+        return words;
+    }
+
+    /** The plan in the shared document. Returns null if there is none that this version understands. */
+    static @Nullable FollowPlan of(List<String> words) {
+        if (words.size() < WORDS_BEFORE_LEAVE_OUT) {
+            return null;
+        }
+        try {
+            return new FollowPlan(
+                    Phase.valueOf(words.get(0)), words.get(1), Integer.parseInt(words.get(2)), Boolean.parseBoolean(words.get(3)),
+                    words.get(4), words.get(5), Integer.parseInt(words.get(6)),
+                    words.subList(WORDS_BEFORE_LEAVE_OUT, words.size()), Long.parseLong(words.get(7)));
+        } catch (IllegalArgumentException _) {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package io.granary.node.features.following;
+
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.resp.Request;
+import io.granary.slots.command.Command;
+import io.granary.slots.keyspace.SlotStore;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes how far a slot has followed the source: the reserved key {@code __granary:following:{tag}} with the number of the copy and
+ * the position of the last step. It lies in the first database of the target, beside the data. For one thread.
+ */
+final class Marker {
+
+    /** The slot is being emptied for the copy. */
+    static final long CLEARING = -1;
+
+    private static final int BYTES_MAX = 128;
+    private static final String SET = "SET";
+
+    private final Command<NodeCall> set;
+    private final int database;
+    private final MemorySegment text = Arena.ofAuto().allocate(BYTES_MAX);
+    private final Request request = new Request();
+    private long term;
+    private long position;
+
+    /** @param database where the markers are, whatever a step has selected */
+    Marker(Command<NodeCall> set, int database) {
+        this.set = set;
+        this.database = database;
+    }
+
+    /** The number of the copy; 0 if the slot has no marker. */
+    long term() {
+        return term;
+    }
+
+    /** The position of the last step; {@link #CLEARING} if the slot was not emptied for the copy yet. */
+    long position() {
+        return position;
+    }
+
+    /** Reads the marker of a slot. Its lock is held. */
+    void read(SlotStore store) {
+        term = 0;
+        position = CLEARING;
+        long record = store.find(ReservedNames.marker(store.slot()));
+        if (record != SlotStore.NONE) {
+            byte[] value = store.memory().asSlice(store.valueOffset(record), store.valueLength(record)).toArray(ValueLayout.JAVA_BYTE);
+            String words = new String(value, StandardCharsets.US_ASCII);
+            int space = words.indexOf(' ');
+            term = Long.parseLong(words, 0, space, 10);
+            position = Long.parseLong(words, space + 1, words.length(), 10);
+        }
+    }
+
+    /**
+     * Writes the marker of the locked slot, as part of the present unit. Returns null, or an error if there is no memory for it. Then the
+     * marker has to be {@linkplain #remove removed}.
+     */
+    @Nullable String write(BackgroundCommands commands, int slot, long newTerm, long newPosition) {
+        request.begin(text);
+        int at = add(0, SET.getBytes(StandardCharsets.US_ASCII));
+        at = add(at, ReservedNames.marker(slot));
+        add(at, (newTerm + " " + newPosition).getBytes(StandardCharsets.US_ASCII));
+        int selected = commands.database();
+        commands.select(database);
+        String error = commands.repeat(set, request);
+        commands.select(selected);
+        return error;
+    }
+
+    /** Removes the marker of the locked slot, as part of the present unit: the slot needs a new copy. */
+    void remove(BackgroundCommands commands, SlotStore store) {
+        long record = store.find(ReservedNames.marker(store.slot()));
+        if (record != SlotStore.NONE) {
+            commands.delete(store, List.of(record));
+        }
+    }
+
+    private int add(int at, byte[] word) {
+        MemorySegment.copy(word, 0, text, ValueLayout.JAVA_BYTE, at, word.length);
+        request.add(at, word.length);
+        return at + word.length;
+    }
+}

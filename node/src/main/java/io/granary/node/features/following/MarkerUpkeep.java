@@ -1,0 +1,248 @@
+package io.granary.node.features.following;
+
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.fault.Faults;
+import io.granary.node.features.following.FollowPlan.Phase;
+import io.granary.slots.keyspace.HeldLongException;
+import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.ReservedKeys;
+import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.StandaloneDatabases;
+import io.granary.slots.keyspace.StripeLock;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deletes the markers on this node when the plan has ended and all nodes know this. Before that, another node may have to go on, and needs them:
+ * without them it would begin a new copy. The upkeep has a thread of its own as long as there is something to do.
+ */
+public final class MarkerUpkeep implements AutoCloseable {
+
+    private static final long PERIOD_MS = 500;
+    /** Markers may still come with slots from a node that has not deleted them. */
+    private static final int QUIET_PASSES = 20;
+    private static final int LOOKED_AT_ONCE = 1000;
+    private static final int CLUSTER = -1;
+
+    private final Keyspace keyspace;
+    private final Supplier<@Nullable FollowPlan> plan;
+    private final BooleanSupplier known;
+    private final Faults faults;
+    private @Nullable Supplier<BackgroundCommands> commands;
+    private @Nullable Thread thread;
+    private boolean closed;
+    /** The plan that the present pass has found. Only for the thread. */
+    private @Nullable FollowPlan looked;
+
+    /** @param known whether all nodes that can be reached know the plan */
+    MarkerUpkeep(Keyspace keyspace, Supplier<@Nullable FollowPlan> plan, BooleanSupplier known, Faults faults) {
+        this.known = known;
+        this.faults = faults;
+        this.keyspace = keyspace;
+        this.plan = plan;
+    }
+
+    /** The node has loaded its data. */
+    synchronized void start(Supplier<BackgroundCommands> deletions) {
+        commands = deletions;
+        if (plan.get() != null) {
+            planned();
+        }
+    }
+
+    /** There is another plan. From any thread. */
+    synchronized void planned() {
+        if (thread == null && commands != null && !closed) {
+            Supplier<BackgroundCommands> made = commands;
+            thread = Thread.ofPlatform().daemon().name("follow-markers").start(() -> run(made));
+        }
+    }
+
+    private void run(Supplier<BackgroundCommands> made) {
+        try (BackgroundCommands deletions = made.get()) {
+            int quiet = 0;
+            while (quiet < QUIET_PASSES || !ends()) {
+                FollowPlan present = plan.get();
+                try {
+                    quiet = present == null || look(present, deletions) ? 0 : quiet + 1;
+                } catch (HeldLongException _) {
+                    // a script is busy; the next pass goes on
+                }
+                Thread.sleep(PERIOD_MS);
+            }
+        } catch (InterruptedException _) {
+            // the node ends
+        } catch (RuntimeException | Error fault) {
+            faults.report("the markers of a followed server", fault);
+            forgetThread();
+        }
+    }
+
+    /** The next plan starts another thread. */
+    private synchronized void forgetThread() {
+        thread = null;
+    }
+
+    private synchronized boolean ends() {
+        FollowPlan present = plan.get();
+        if (present != null && present.hasEnded()) {
+            thread = null;
+            return true;
+        }
+        return false;
+    }
+
+    /** Whether the pass still knows the plan. The lock of a slot is held, so the answer stays valid: a later plan may need the keys. */
+    private boolean isPresent() {
+        return plan.get() == looked;
+    }
+
+    /**
+     * Counts the keys that belong to the present plan, and deletes those of earlier ones. Returns whether there is anything left to do after
+     * the end of a plan.
+     */
+    private boolean look(FollowPlan present, BackgroundCommands deletions) throws InterruptedException {
+        looked = present;
+        boolean ended = present.hasEnded();
+        if (ended && !known.getAsBoolean()) {
+            return false;
+        }
+        long count = 0;
+        for (int server = CLUSTER; server < StandaloneDatabases.SERVERS; server++) {
+            int first = FollowedCommand.firstDatabase(server);
+            boolean own = !ended && server == present.standaloneServer();
+            if (own && present.phase() == Phase.DISCARDING) {
+                discard(first, deletions);
+            }
+            count += markers(first, own ? null : deletions);
+            int home = keyspace.numbers().homeSlot(first);
+            boolean ownHome = !ended && home == home(present);
+            count += server == CLUSTER ? 0 : links(keyspace.storeIfPresent(0, home), ownHome ? null : deletions);
+        }
+        return !ended || count > 0;
+    }
+
+    private int home(FollowPlan present) {
+        return keyspace.numbers().homeSlot(FollowedCommand.firstDatabase(present.standaloneServer()));
+    }
+
+    /**
+     * Counts the markers in a target that begins with a database.
+     *
+     * @param deletions deletes them; null for those of the present plan
+     */
+    private long markers(int first, @Nullable BackgroundCommands deletions) throws InterruptedException {
+        boolean distributed = keyspace.numbers().areDistributed(first);
+        int from = keyspace.numbers().homeSlot(first);
+        long count = 0;
+        for (int slot = from; slot < (distributed ? keyspace.slots() : from + 1); slot++) {
+            SlotStore store = keyspace.storeIfPresent(first, slot);
+            if (store != null && store.size() > 0 && has(store, ReservedNames.marker(slot), deletions)) {
+                count++;
+            }
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+        }
+        return count;
+    }
+
+    /** Whether a store has a key, and keeps it. */
+    private boolean has(SlotStore store, byte[] key, @Nullable BackgroundCommands deletions) {
+        StripeLock lock = keyspace.lock(store.slot());
+        lock.lock();
+        try {
+            if (store.find(key) == SlotStore.NONE) {
+                return false;
+            }
+        } finally {
+            lock.unlock();
+        }
+        return deletions == null || !deletions.inSlot(store.slot(), () -> {
+            long record = store.find(key);
+            if (record != SlotStore.NONE && isPresent()) {
+                deletions.delete(store, List.of(record));
+            }
+        });
+    }
+
+    /** Counts the keys of runners in their home slot, or deletes them. */
+    private long links(@Nullable SlotStore store, @Nullable BackgroundCommands deletions) {
+        if (store == null || store.size() == 0) {
+            return 0;
+        }
+        byte[] marker = ReservedNames.marker(store.slot());
+        StoreFilter ofRunner = record -> ReservedKeys.isOfFollowing(store.memory(), store.keyOffset(record), store.keyLength(record))
+                && !Arrays.equals(store.key(record), marker);
+        long[] count = new long[1];
+        long cursor = 0;
+        do {
+            StripeLock lock = keyspace.lock(store.slot());
+            lock.lock();
+            try {
+                cursor = store.table().scan(cursor, LOOKED_AT_ONCE, record -> count[0] += ofRunner.accepts(record) ? 1 : 0);
+            } finally {
+                lock.unlock();
+            }
+        } while (cursor != 0);
+        return count[0] > 0 && deletions != null && delete(store, ofRunner, deletions) ? 0 : count[0];
+    }
+
+    /** Chooses records of one store. */
+    private interface StoreFilter {
+        boolean accepts(long record);
+    }
+
+    /** Deletes some keys of a store. Returns false if this node may not do so at the moment, and has such keys. */
+    private boolean delete(SlotStore store, StoreFilter wanted, BackgroundCommands deletions) {
+        long[] cursor = new long[1];
+        boolean ran;
+        do {
+            ran = deletions.inSlot(store.slot(), () -> {
+                List<Long> found = new ArrayList<>();
+                cursor[0] = store.table().scan(cursor[0], LOOKED_AT_ONCE, record -> {
+                    if (wanted.accepts(record)) {
+                        found.add(record);
+                    }
+                });
+                if (!found.isEmpty() && isPresent()) {
+                    deletions.delete(store, found);
+                }
+            });
+        } while (ran && cursor[0] != 0);
+        return ran;
+    }
+
+    /** Deletes the copy in a target that begins with a database. */
+    private void discard(int first, BackgroundCommands deletions) {
+        keyspace.numbers().atServer(first).forEach(database -> {
+            for (int slot = 0; slot < keyspace.slots(); slot++) {
+                SlotStore store = keyspace.storeIfPresent(database, slot);
+                if (store != null && store.size() > 0) {
+                    delete(store, _ -> true, deletions);
+                }
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        Thread last;
+        synchronized (this) {
+            closed = true;
+            last = thread;
+        }
+        if (last != null) {
+            last.interrupt();
+            try {
+                last.join();
+            } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

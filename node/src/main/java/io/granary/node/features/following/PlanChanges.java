@@ -1,0 +1,133 @@
+package io.granary.node.features.following;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeView;
+import io.granary.node.features.following.FollowPlan.Phase;
+import io.granary.node.network.NodeConnection;
+import io.granary.node.network.NodeConnector;
+import io.granary.node.system.Clock;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Errors;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Begins to follow a server, when all nodes of the cluster can do so. Not for an event loop. */
+public final class PlanChanges {
+
+    /** The error of a node that has not heard of a plan yet. */
+    static final CommandException UNKNOWN = Errors.err("This node has not heard of the plan");
+
+    /** The error of a node that has keys in the target. */
+    static final CommandException KEYS =
+            Errors.err("The target has keys already. Delete them first, because they would be mixed with those of the server to follow");
+
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final int END_MS = 1000;
+
+    private final Following following;
+    private final Supplier<ClusterView> view;
+    private final NodeConnector nodes;
+    private final Clock clock;
+
+    public PlanChanges(Following following, Supplier<ClusterView> view, NodeConnector nodes, Clock clock) {
+        this.clock = clock;
+        this.following = following;
+        this.view = view;
+        this.nodes = nodes;
+    }
+
+    /** Puts a plan in force. Returns an error, or null. */
+    @Nullable String start(FollowPlan plan) {
+        FollowPlan present = following.inForce();
+        if (present != null) {
+            return "ERR This cluster follows " + present.host() + ":" + present.port() + " already";
+        }
+        String server = Integer.toString(plan.standaloneServer());
+        String problem = problem("CHECK", server);
+        if (problem != null) {
+            return problem;
+        }
+        following.agree(plan);
+        // A client may have written until its node has heard of the plan.
+        problem = problem("CHECK", server, Long.toString(plan.firstTerm()));
+        following.agree(plan.in(problem == null ? Phase.FOLLOWING : Phase.STOPPED));
+        return problem;
+    }
+
+    /** Lets clients write at all nodes, this one included. A node that does not answer learns it from the others. */
+    public void end() {
+        List<Thread> threads = view.get().nodes().stream().map(node -> Thread.startVirtualThread(() -> {
+            try (NodeConnection connection = nodes.open(node)) {
+                connection.order(END_MS, "CLUSTER", "FOLLOW", "END");
+            } catch (IOException _) {
+                // it has failed, or will ask another node for the document
+            }
+        })).toList();
+        try {
+            for (Thread thread : threads) {
+                thread.join(END_MS);
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Deletes the copy. Clients may write when it is gone. Returns an error, or null. */
+    @Nullable String discard(FollowPlan plan) {
+        following.agree(plan.in(Phase.DISCARDING));
+        String problem;
+        do {
+            LockSupport.parkNanos(POLL_NANOS);
+            problem = problem("CHECK", Integer.toString(plan.standaloneServer()), Long.toString(plan.firstTerm()));
+        } while (KEYS.text().equals(problem) && isDiscarding(plan));
+        if (problem == null) {
+            following.agree(plan.in(Phase.STOPPED));
+        }
+        return problem;
+    }
+
+    /** Whether no other operator has ended the plan, and this node has not stopped. */
+    private boolean isDiscarding(FollowPlan plan) {
+        FollowPlan present = following.plan();
+        return !following.isClosed() && present != null && present.firstTerm() == plan.firstTerm() && present.phase() == Phase.DISCARDING;
+    }
+
+    /** Asks all nodes. Returns the first error, or null. */
+    private @Nullable String problem(String... check) {
+        long end = clock.nanos() + PATIENCE_NANOS;
+        for (NodeView node : view.get().nodes()) {
+            String problem = problem(node, check);
+            while (UNKNOWN.text().equals(problem) && clock.nanos() - end < 0) {
+                LockSupport.parkNanos(POLL_NANOS);
+                problem = problem(node, check);
+            }
+            if (problem != null) {
+                return problem;
+            }
+        }
+        return null;
+    }
+
+    /** Why a node cannot follow the server, or null. */
+    private @Nullable String problem(NodeView node, String... check) {
+        String name = node.address();
+        List<String> request = new ArrayList<>(List.of("CLUSTER", "FOLLOWED"));
+        request.addAll(List.of(check));
+        try (NodeConnection connection = nodes.open(node)) {
+            connection.order(request.toArray(String[]::new));
+            return null;
+        } catch (NodeConnection.Refusal refusal) {
+            return refusal.text().startsWith("ERR unknown subcommand")
+                    ? "ERR Node " + name + " has an older version, which cannot follow a server. Upgrade all nodes first"
+                    : refusal.text();
+        } catch (IOException unreachable) {
+            return "ERR Node " + name + " cannot be reached (" + unreachable.getMessage() + "). All nodes have to know that they follow a server";
+        }
+    }
+}

@@ -1,0 +1,30 @@
+package io.granary.node.features.following;
+
+import io.granary.slots.SlotTags;
+import io.granary.slots.keyspace.ReservedKeys;
+import java.nio.charset.StandardCharsets;
+
+/** The names of the keys in which the nodes keep how far they have followed a server. */
+public final class ReservedNames {
+
+    private ReservedNames() {}
+
+    /** Made when the cluster follows a server for the first time. */
+    private static final class Tags {
+        private static final SlotTags ALL = new SlotTags();
+    }
+
+    /** The {@link Marker} of a slot. */
+    static byte[] marker(int slot) {
+        return name("", slot);
+    }
+
+    /** The state of the link whose runner is the owner of a slot. */
+    public static byte[] link(int slot) {
+        return name("link", slot);
+    }
+
+    private static byte[] name(String kind, int slot) {
+        return (ReservedKeys.FOLLOWING + kind + '{' + Tags.ALL.of(slot) + '}').getBytes(StandardCharsets.US_ASCII);
+    }
+}

@@ -1,0 +1,285 @@
+package io.granary.node.features.following;
+
+import io.granary.node.client.ClientState;
+import io.granary.node.condition.OwnChanges;
+import io.granary.node.dispatch.AppliedStream;
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.dispatch.DispatchServices;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.network.StreamReceiver;
+import io.granary.node.replication.replicas.Replicas;
+import io.granary.node.transaction.CommandQueue;
+import io.granary.resp.Request;
+import io.granary.resp.RequestDecoder;
+import io.granary.slots.Slot;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.Errors;
+import io.granary.slots.packed.IntegerText;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
+import java.lang.foreign.MemorySegment;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The connection of a runner to an owner, as {@link FollowedCommand} describes it: decodes steps, and acknowledges them. On the event loop
+ * of the connection.
+ */
+final class StepStream implements AppliedStream, StreamReceiver {
+
+    /** After this time the event loop serves its other clients. */
+    private static final long TURN_NANOS = 20_000_000;
+
+    /** How often a stream that waits for replicas looks for their acknowledgements. */
+    private static final long LOOK_MS = 1;
+
+    /** After an error, the runner has so long to read it and to close the connection. */
+    private static final long LAST_MS = 10_000;
+
+    private static final int STEP_WORDS = 7;
+    private static final int CLEAR_WORDS = 5;
+    private static final int READ_WORDS = 4;
+
+    private final DispatchServices services;
+    private final Replicas replicas;
+    private final OwnChanges changes;
+    private final BackgroundCommands commands;
+    private final Steps steps;
+    private final Channel channel;
+    private final Runnable announce;
+    private final ByteBufAllocator allocator;
+    private final RequestDecoder decoder = new RequestDecoder(ClientState.STREAM_LIMITS);
+    private final Request request = new Request();
+    private final CommandQueue queue = new CommandQueue();
+    /** Whether the unit of a step has to follow. */
+    private boolean begun;
+    /** Whether a request follows that only reads. */
+    private boolean reads;
+    /** Whether the unit is a transaction that has begun. */
+    private boolean open;
+    private long begunNanos;
+    private boolean hasMore;
+    private long done;
+    /** The number of steps that the runner was told of. */
+    private long acknowledged;
+    /** Whether the replicas were asked for the latest steps. */
+    private boolean awaiting;
+    /** Why no further step is applied; null as long as steps are. */
+    private @Nullable String refusal;
+    private boolean closed;
+
+    /** @param announce serves clients that are blocked on changed keys */
+    StepStream(
+            DispatchServices services, Replicas replicas, OwnChanges changes, BackgroundCommands commands, Steps steps, Channel channel,
+            Runnable announce) {
+        this.replicas = replicas;
+        this.announce = announce;
+        this.services = services;
+        this.changes = changes;
+        this.commands = commands;
+        this.steps = steps;
+        this.channel = channel;
+        allocator = channel.alloc();
+    }
+
+    @Override
+    public int apply(MemorySegment in, int from, int to) {
+        int at = from;
+        begunNanos = services.clock().nanos();
+        hasMore = false;
+        try {
+            while (at < to && refusal == null) {
+                RequestDecoder.Result result = decoder.decode(in, at, to, request);
+                if (result == RequestDecoder.Result.INCOMPLETE) {
+                    return at;
+                }
+                if (result == RequestDecoder.Result.ERROR) {
+                    throw new StepException("ERR " + decoder.error());
+                }
+                boolean taken = result != RequestDecoder.Result.COMPLETE || take();
+                request.trim();
+                at = taken ? decoder.consumed() : at;
+                if (at < to && isLate()) {
+                    hasMore = true;
+                    return at;
+                }
+            }
+        } catch (StepException reason) {
+            end(reason);
+        }
+        return to;
+    }
+
+    private boolean isLate() {
+        return services.clock().nanos() - begunNanos >= TURN_NANOS;
+    }
+
+    /** Returns false if the request has not ended in time, and has to be taken again. */
+    private boolean take() throws StepException {
+        if (request.is(0, "CLUSTER") && request.count() > 2 && request.is(1, "FOLLOWED")) {
+            return tell();
+        }
+        Command<NodeCall> command = services.table().find(request);
+        if (command == null || !command.accepts(request.count())) {
+            throw new StepException(command == null ? Errors.unknownCommand(request).text() : Errors.wrongArity(command).text());
+        }
+        if (command.name().equals("SELECT") && !open) {
+            steps.select(number(1));
+        } else if (reads) {
+            reads = false;
+            steps.read(command, request, channel::write);
+            channel.flush();
+        } else if (!begun) {
+            throw new StepException("ERR a change without a step");
+        } else if (command.name().equals("MULTI") && !open) {
+            open = true;
+        } else if (command.name().equals("EXEC") && open) {
+            open = false;
+            begun = false;
+            steps.run(queue);
+            queue.clear();
+            done++;
+        } else if (open) {
+            steps.requireHere(command, request);
+            if (!queue.add(command, request, 0, allocator, Long.MAX_VALUE)) {
+                throw new StepException("ERR a step is too long");
+            }
+        } else if (steps.run(command, request, this::isLate)) {
+            begun = false;
+            done++;
+        } else {
+            return false;
+        }
+        return true;
+    }
+
+    private boolean tell() throws StepException {
+        if (begun || reads) {
+            throw new StepException("ERR a step without its request");
+        }
+        if (request.is(2, "STEP") && request.count() == STEP_WORDS) {
+            steps.begin(slot(), number(4), number(5), number(6));
+            begun = true;
+        } else if (request.is(2, "CLEAR") && request.count() == CLEAR_WORDS) {
+            if (!steps.clear(slot(), number(4), this::isLate)) {
+                return false;
+            }
+            done++;
+        } else if (request.is(2, "READ") && request.count() == READ_WORDS) {
+            steps.begin(slot(), 0, 0, 0);
+            reads = true;
+        } else {
+            throw new StepException(Errors.SYNTAX.text());
+        }
+        return true;
+    }
+
+    private int slot() throws StepException {
+        long slot = number(3);
+        if (!Slot.isValid(slot)) {
+            throw new StepException("ERR Invalid or out of range slot");
+        }
+        return (int) slot;
+    }
+
+    private long number(int argument) throws StepException {
+        if (!IntegerText.is(request.bytes(), request.offset(argument), request.length(argument))) {
+            throw new StepException(Errors.NOT_AN_INTEGER.text());
+        }
+        return IntegerText.parse(request.bytes(), request.offset(argument), request.length(argument));
+    }
+
+    /** No further step is applied. What the runner has sent meanwhile is read and dropped, so that it gets the error. */
+    private void end(StepException reason) {
+        refusal = String.valueOf(reason.getMessage()).replaceAll("[\r\n]", " ");
+        channel.eventLoop().schedule(() -> channel.close(), LAST_MS, TimeUnit.MILLISECONDS);
+    }
+
+    // ---- acknowledgements
+
+    /**
+     * Tells the runner how many steps are done, when all connected replicas and the append-only file have them and this node is surely the
+     * primary. Steps that were lost with a node would otherwise be missing in the journal of the runner.
+     */
+    private void acknowledge() {
+        if (awaiting || closed) {
+            return;
+        }
+        if (done == acknowledged) {
+            if (refusal != null) {
+                answer("-" + refusal);
+                // once
+                closed = true;
+            }
+            return;
+        }
+        awaiting = true;
+        long offset = replicas.offset();
+        if (!replicas.acknowledgements().allReached(offset)) {
+            replicas.acknowledgements().ask();
+        }
+        await(offset, done);
+    }
+
+    private void await(long offset, long steps) {
+        if (closed) {
+            return;
+        }
+        boolean lost = services.condition().replica();
+        if (!lost && !(services.lease().request() && replicas.acknowledgements().allReached(offset) && services.gate().makeSafe(offset))) {
+            channel.eventLoop().schedule(() -> await(offset, steps), LOOK_MS, TimeUnit.MILLISECONDS);
+            return;
+        }
+        awaiting = false;
+        if (lost) {
+            // the new owner says what it has
+            answer("-TRYAGAIN this node is no primary any more");
+            closed = true;
+            return;
+        }
+        acknowledged = steps;
+        answer(":" + steps);
+        acknowledge();
+    }
+
+    private void answer(String line) {
+        channel.writeAndFlush(ByteBufUtil.writeAscii(allocator, line + "\r\n"));
+    }
+
+    // ---- the connection
+
+    @Override
+    public OwnChanges changes() {
+        return changes;
+    }
+
+    @Override
+    public boolean takes() {
+        if (refusal == null && !commands.hasRoom()) {
+            end(new StepException(Errors.OUT_OF_MEMORY.text()));
+        }
+        return true;
+    }
+
+    @Override
+    public boolean hasMore() {
+        return hasMore;
+    }
+
+    @Override
+    public void readApplied() {
+        commands.wakeReaders();
+        announce.run();
+        acknowledge();
+        services.activity().note();
+    }
+
+    @Override
+    public void ended(String reason) {
+        closed = true;
+        hasMore = false;
+        queue.clear();
+        commands.close();
+    }
+}

@@ -1,0 +1,311 @@
+package io.granary.node.features.following;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeView;
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.dispatch.DispatchServices;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.routing.Router;
+import io.granary.node.transaction.CommandQueue;
+import io.granary.resp.Request;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.Errors;
+import io.granary.slots.keyspace.DatabaseNumbers;
+import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.ReservedKeys;
+import io.granary.slots.keyspace.SlotStore;
+import io.netty.buffer.ByteBuf;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the steps of one runner to the slots of this node. A step is one unit of the source's log (or some records of its snapshot) that
+ * changes one slot. It is applied if it comes next for its slot, and left out if it was done before.
+ */
+final class Steps {
+
+    /** So many keys are deleted while the lock of their slot is held once. */
+    private static final int DELETED_AT_ONCE = 1000;
+
+    /** PFCOUNT only has the second flag: it changes the count that is part of the value. */
+    private static final long CHANGES = CommandFlag.WRITE.bit() | CommandFlag.MAY_REPLICATE.bit();
+
+    /** Other errors come from the state of this node, such as a lack of memory. */
+    private static final Pattern ERROR_OF_REQUEST = Pattern.compile("(ERR|WRONGTYPE) .*", Pattern.DOTALL);
+
+    private final DispatchServices services;
+    private final Keyspace keyspace;
+    private final DatabaseNumbers numbers;
+    private final BackgroundCommands commands;
+    private final Marker marker;
+    private final Router router = new Router();
+    private final BooleanSupplier inForce;
+    /** The first database of the target. */
+    private final int first;
+
+    // the present step
+    private int slot;
+    private long term;
+    private long previous;
+    private long position;
+    private @Nullable String refusal;
+    private boolean done;
+
+    /** @param inForce whether the plan that the runner follows is still in force */
+    Steps(DispatchServices services, BackgroundCommands commands, Marker marker, BooleanSupplier inForce, int first) {
+        this.services = services;
+        this.keyspace = services.keyspace();
+        this.numbers = keyspace.numbers();
+        this.commands = commands;
+        this.marker = marker;
+        this.inForce = inForce;
+        this.first = first;
+        commands.select(first);
+    }
+
+    /** SELECT, with the number of a database at the source. */
+    void select(long number) throws StepException {
+        if (number < 0 || number >= numbers.countAtServer(first)) {
+            throw new StepException(Errors.DB_INDEX_OUT_OF_RANGE.text() + " (the target has " + numbers.countAtServer(first) + " databases)");
+        }
+        commands.select(numbers.ofClient(first, (int) number));
+    }
+
+    // ---- CLEAR
+
+    /**
+     * Deletes the keys of a slot in the databases of the target, unless this copy has done so before. Returns false if the time is over
+     * before that. Then the caller calls this again.
+     */
+    boolean clear(int ofKeys, long ofCopy, BooleanSupplier late) throws StepException {
+        slot = ofKeys;
+        term = ofCopy;
+        return repeat(this::clearSome, late);
+    }
+
+    private boolean repeat(Runnable part, BooleanSupplier late) throws StepException {
+        done = false;
+        while (!done) {
+            inSlot(part);
+            if (!done && late.getAsBoolean()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void clearSome() {
+        SlotStore store = keyspace.store(first, slot);
+        marker.read(store);
+        if (marker.term() > term) {
+            refusal = "TERM " + slot + " " + marker.term();
+        } else if (marker.term() == term && marker.position() >= 0) {
+            done = true;
+        } else {
+            // also before the last deletion, so that no step of an earlier copy comes in between
+            boolean more = deleteSome(true);
+            if (!more || marker.term() < term) {
+                refusal = marker.write(commands, slot, term, more ? Marker.CLEARING : 0);
+            }
+            done = !more;
+        }
+    }
+
+    /**
+     * Deletes some keys of the slot. Returns false if there are none.
+     *
+     * @param all whether in all databases of the target, or only in the selected one
+     */
+    private boolean deleteSome(boolean all) {
+        for (SlotStore store : keyspace.stores(slot)) {
+            if (all ? numbers.standaloneServer(store.database()) == numbers.standaloneServer(first) : store.database() == commands.database()) {
+                List<Long> found = some(store);
+                if (!found.isEmpty()) {
+                    commands.delete(store, found);
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    /** Some keys of a store that programs may see. */
+    private static List<Long> some(SlotStore store) {
+        List<Long> found = new ArrayList<>();
+        long cursor = 0;
+        do {
+            cursor = store.table().scan(cursor, DELETED_AT_ONCE, record -> {
+                if (!ReservedKeys.isOfFollowing(store.memory(), store.keyOffset(record), store.keyLength(record))) {
+                    found.add(record);
+                }
+            });
+        } while (cursor != 0 && found.isEmpty());
+        return found;
+    }
+
+    // ---- STEP
+
+    /** Begins a step. Its unit follows. */
+    void begin(int ofKeys, long ofCopy, long previousPosition, long newPosition) {
+        slot = ofKeys;
+        term = ofCopy;
+        previous = previousPosition;
+        position = newPosition;
+    }
+
+    /**
+     * Applies the unit of the step, which is a single request. Returns false if the time is over before that. Then the caller calls this
+     * again.
+     */
+    boolean run(Command<NodeCall> command, Request request, BooleanSupplier late) throws StepException {
+        if (flushes(command) && numbers.areDistributed(first)) {
+            boolean all = command.name().equals("FLUSHALL");
+            return repeat(() -> flushSome(all), late);
+        }
+        requireHere(command, request);
+        inSlot(() -> {
+            if (isNext()) {
+                apply(command, request);
+                conclude();
+            }
+        });
+        return true;
+    }
+
+    /** Applies the unit of the step, which is a transaction. */
+    void run(CommandQueue queue) throws StepException {
+        int before = commands.database();
+        inSlot(() -> {
+            commands.select(before);
+            boolean next = isNext();
+            queue.<NodeCall>forEach(services.table(), new Request(), (command, request) -> {
+                if (refusal == null && (next || command.name().equals("SELECT"))) {
+                    apply(command, request);
+                }
+            });
+            if (next) {
+                conclude();
+            }
+        });
+    }
+
+    private static boolean flushes(Command<?> command) {
+        return command.name().equals("FLUSHALL") || command.name().equals("FLUSHDB");
+    }
+
+    /**
+     * Checks that a request belongs into a unit, and that its keys lie in the slot of the step. For a transaction, this is done for each
+     * request when it arrives.
+     */
+    void requireHere(Command<NodeCall> command, Request request) throws StepException {
+        if (command.name().equals("SELECT")) {
+            return;
+        }
+        boolean distributed = numbers.areDistributed(first);
+        // PFDEBUG may change how a HyperLogLog is stored
+        boolean administers = command.is(CommandFlag.ADMIN) && !command.name().equals("PFDEBUG");
+        if ((command.flagBits() & CHANGES) == 0 || command.is(CommandFlag.PUBSUB) || command.is(CommandFlag.RUNS_SCRIPT) || administers
+                || distributed && command.is(CommandFlag.WHOLE_KEYSPACE)) {
+            throw new StepException("ERR a step cannot contain '" + command.fullName() + "'");
+        }
+        int ofKeys = distributed ? router.slotOf(request, command) : numbers.homeSlot(first);
+        if (ofKeys != slot) {
+            throw new StepException("ERR the keys of '" + command.fullName() + "' do not all lie in slot " + slot);
+        }
+    }
+
+    /** Whether the step comes next in its slot. If one before it is missing, this notes a refusal. */
+    private boolean isNext() {
+        marker.read(keyspace.store(first, slot));
+        if (marker.term() > term) {
+            refusal = "TERM " + slot + " " + marker.term();
+        } else if (marker.term() < term || marker.position() < previous || marker.position() < 0) {
+            refusal = "GAP " + slot + " " + (marker.term() < term ? Marker.CLEARING : marker.position());
+        }
+        return refusal == null && marker.position() < position;
+    }
+
+    private void apply(Command<NodeCall> command, Request request) {
+        if (command.name().equals("SELECT")) {
+            try {
+                select(Long.parseLong(request.toText(1)));
+            } catch (StepException | NumberFormatException reason) {
+                refusal = reason.getMessage();
+            }
+            return;
+        }
+        boolean whole = command.is(CommandFlag.WHOLE_KEYSPACE);
+        if (whole) {
+            // SWAPDB would move it, and FLUSHALL delete it only on this node
+            marker.remove(commands, keyspace.store(first, slot));
+        }
+        String error = commands.repeat(command, request);
+        if (error != null) {
+            refusal = ERROR_OF_REQUEST.matcher(error).matches() ? "REFUSED " + slot + " " + error + " ('" + command.fullName() + "')" : error;
+        }
+    }
+
+    /** Writes the marker behind the changes of the unit. If a part of the unit is missing, the slot needs a new copy. */
+    private void conclude() {
+        if (refusal == null) {
+            refusal = marker.write(commands, slot, term, position);
+        }
+        if (refusal != null && commands.hasChanged()) {
+            marker.remove(commands, keyspace.store(first, slot));
+            refusal = "LOST " + slot + " " + refusal;
+        }
+    }
+
+    /** Deletes some keys of the slot. If the step is repeated, it goes on with what is left. */
+    private void flushSome(boolean all) {
+        if (!isNext()) {
+            done = true;
+        } else if (!deleteSome(all)) {
+            conclude();
+            done = true;
+        }
+    }
+
+    // ---- READ
+
+    /** Runs a request that only reads. It sees expired keys, as the changes of the source do. */
+    void read(Command<NodeCall> command, Request request, Consumer<ByteBuf> reply) throws StepException {
+        if (!command.is(CommandFlag.READONLY) || (numbers.areDistributed(first) ? router.slotOf(request, command) : slot) != slot) {
+            throw new StepException("ERR '" + command.fullName() + "' does not read keys of slot " + slot);
+        }
+        inSlot(() -> commands.read(command, request, reply));
+    }
+
+    // ---- the slot
+
+    private void inSlot(Runnable step) throws StepException {
+        refusal = null;
+        if (!commands.inSlot(slot, this::mayChange, step) && refusal == null) {
+            refusal = "TRYAGAIN a script is busy";
+        }
+        if (refusal != null) {
+            throw new StepException(refusal);
+        }
+    }
+
+    /** Whether this node may change the slot now. A pause of writes waits for what has begun before it ({@code OwnChanges}). */
+    private boolean mayChange() {
+        NodeCondition condition = services.condition();
+        ClusterView view = services.view();
+        if (!inForce.getAsBoolean()) {
+            refusal = "ENDED the cluster follows another server, or none";
+        } else if (condition.halted() || condition.loading() || condition.readOnly() && view.isMine(slot) || condition.holds(slot)) {
+            refusal = "TRYAGAIN slot " + slot + " cannot be changed at this moment";
+        } else if (!view.isMine(slot)) {
+            NodeView owner = view.owner(slot);
+            refusal = owner == null ? "TRYAGAIN slot " + slot + " has no owner" : "MOVED " + slot + " " + owner.address();
+        }
+        return refusal == null;
+    }
+}

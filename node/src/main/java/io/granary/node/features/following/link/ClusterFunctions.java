@@ -1,0 +1,60 @@
+package io.granary.node.features.following.link;
+
+import io.granary.gossip.NodeFlag;
+import io.granary.gossip.NodeView;
+import io.granary.node.network.NodeConnection;
+import io.granary.resp.Frame;
+import io.granary.resp.Request;
+import io.granary.resp.RequestEncoder;
+import io.granary.slots.packed.NativeBytes;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/** Gives the functions of the source, which belong to no slot, to each primary of this cluster. A repetition does no harm. */
+final class ClusterFunctions {
+
+    private static final byte[] REPLACE = "REPLACE".getBytes(StandardCharsets.US_ASCII);
+
+    private final LinkServices services;
+
+    ClusterFunctions(LinkServices services) {
+        this.services = services;
+    }
+
+    /** Loads a library from the snapshot. */
+    void load(NativeBytes code) throws IOException {
+        send(RequestEncoder.encode(word("FUNCTION"), word("LOAD"), REPLACE, code.toArray()));
+    }
+
+    /** Repeats a change of the functions: a FUNCTION LOAD, DELETE, FLUSH or RESTORE. */
+    void repeat(Request request) throws IOException {
+        byte[][] words = new byte[request.count()][];
+        Arrays.setAll(words, request::toBytes);
+        boolean adds = request.is(1, "LOAD") || request.is(1, "RESTORE") && words.length == 3;
+        send(adds ? replacing(request, words) : RequestEncoder.encode(words));
+    }
+
+    /** The source has accepted the change, so there was no such function before. A repetition finds it. */
+    private static byte[] replacing(Request request, byte[][] words) {
+        return request.is(1, "LOAD") ? RequestEncoder.encode(words[0], words[1], REPLACE, words[words.length - 1])
+                : RequestEncoder.encode(words[0], words[1], words[2], REPLACE);
+    }
+
+    private static byte[] word(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private void send(byte[] request) throws IOException {
+        for (NodeView node : services.view().get().nodes()) {
+            if (node.is(NodeFlag.PRIMARY) && !node.is(NodeFlag.FAIL)) {
+                try (NodeConnection connection = services.nodes().open(node)) {
+                    Frame answer = connection.ask(request);
+                    if (answer.isError()) {
+                        services.log().warning("A function of the followed server is missing here: " + answer.text());
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,204 @@
+package io.granary.node.features.following.link;
+
+import io.granary.gossip.ClusterView;
+import io.granary.node.features.following.link.Place.Stage;
+import io.granary.slots.SlotSet;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings one copy to the owners of the slots: empties the slots, then sends the snapshot, and then the log for as long as it comes. After
+ * any failure it returns to the last place up to which the owners have everything. For one thread.
+ */
+final class CopySteps {
+
+    private static final long IDLE_MS = 1000;
+    private static final long RETRY_MS_MAX = 1000;
+    private static final long RETRY_MS = 20;
+
+    private final Copy copy;
+    private final Target target;
+    /** The slots that the copy has at its beginning. */
+    private final SlotSet slots;
+    private final @Nullable MovedSlots moved;
+    private final LeftOut leftOut;
+    private final ClusterFunctions functions;
+    private final LinkServices services;
+    private final Supplier<Owners> connections;
+    private final Signal news;
+    private final Progress progress;
+    private final Results results;
+    private volatile @Nullable SnapshotSteps snapshot;
+    private volatile @Nullable String problem;
+    private long waitMs = RETRY_MS;
+    private String logged = "";
+
+    /**
+     * @param terms the number of the copy of each slot; 0 if the copy does not have the slot at its beginning
+     * @param last the position of the last step of a slot, as far as it is known; 0 otherwise
+     * @param moved brings the slots that move to the source; null if the source is no cluster
+     * @param connections makes new connections to the owners
+     * @param news is raised when more of the log has arrived, when owners answer, and when the copy is given up
+     * @param confirmed gets each place up to which the owners have everything
+     */
+    CopySteps(
+            Copy copy, Target target, long[] terms, long[] last, @Nullable MovedSlots moved, LeftOut leftOut, ClusterFunctions functions,
+            LinkServices services, Supplier<Owners> connections, Signal news, Consumer<Checkpoint> confirmed) {
+        this.copy = copy;
+        results = new Results(copy.term());
+        this.target = target;
+        this.moved = moved;
+        slots = SlotSet.ALL.filter(slot -> terms[slot] != 0);
+        this.leftOut = leftOut;
+        this.functions = functions;
+        this.services = services;
+        this.connections = connections;
+        this.news = news;
+        progress = new Progress(copy.start(), terms, last, services.clock(), place -> {
+            problem = null;
+            waitMs = RETRY_MS;
+            confirmed.accept(place);
+        });
+    }
+
+    /**
+     * Returns when the copy was given up.
+     *
+     * @throws CopyFailure if a new copy has to begin
+     * @throws StepRefusal if another runner goes on
+     */
+    void run() throws CopyFailure, StepRefusal, InterruptedException {
+        while (!copy.isClosed()) {
+            try (Owners owners = connections.get()) {
+                send(progress.rewind(), owners);
+            } catch (StepRefusal refusal) {
+                refused(refusal);
+            } catch (IOException reason) {
+                if (!copy.isClosed()) {
+                    retry(String.valueOf(reason.getMessage()), RETRY_MS_MAX);
+                }
+            }
+        }
+    }
+
+    private void refused(StepRefusal refusal) throws CopyFailure, StepRefusal, InterruptedException {
+        if (moved != null && moved.refused(refusal, progress)) {
+            Thread.sleep(RETRY_MS);
+            return;
+        }
+        switch (refusal.kind()) {
+            case SUPERSEDED -> throw refusal;
+            case DAMAGED -> throw new CopyFailure(refusal.text());
+            case GAP -> {
+                String[] words = refusal.text().split(" ");
+                services.log().notice("An owner has lost changes of the followed server, which are sent again: " + refusal.text());
+                if (words.length == 3 && progress.forgetAfter(Integer.parseInt(words[1]), Long.parseLong(words[2]))) {
+                    retry(refusal.text(), waitMs);
+                } else if (words.length == 3 && moved != null) {
+                    progress.lose(slotsBeside(Integer.parseInt(words[1])));
+                } else {
+                    throw new CopyFailure("an owner has lost changes that are no longer known here: " + refusal.text());
+                }
+            }
+            case REFUSED -> {
+                // the source has such changes in its data, but a value in its snapshot that is refused now would be refused again
+                if (progress.confirmed().stage() == Stage.LOG) {
+                    throw new CopyFailure("the cluster cannot repeat a change of the source: " + refusal.text());
+                }
+                retry(refusal.text(), RETRY_MS_MAX);
+            }
+            case LATER -> retry(refusal.text(), waitMs);
+            case FAILED -> retry(refusal.text(), RETRY_MS_MAX);
+        }
+    }
+
+    /** The slots with the same owner, which may have lost changes of all of them. */
+    private SlotSet slotsBeside(int slot) {
+        ClusterView view = services.view().get();
+        return progress.slots().filter(each -> each == slot || Objects.equals(view.owner(each), view.owner(slot)));
+    }
+
+    private void retry(String reason, long afterMs) throws InterruptedException {
+        problem = reason;
+        if (!reason.equals(logged)) {
+            logged = reason;
+            services.log().notice("The changes of the followed server wait: " + reason);
+        }
+        Thread.sleep(afterMs);
+        waitMs = Math.min(RETRY_MS_MAX, 2 * waitMs);
+    }
+
+    private void send(Place from, Owners owners) throws IOException, CopyFailure, InterruptedException {
+        Place place = from;
+        if (place.stage() == Stage.CLEAR) {
+            for (int slot : progress.slots().toArray()) {
+                owners.of(slot).clear(slot, progress.term(slot));
+            }
+            place = new Place(Stage.SNAPSHOT, 0, 0, from.offset());
+            confirm(place, owners);
+        }
+        if (place.stage() == Stage.SNAPSHOT) {
+            try (SnapshotSteps steps = new SnapshotSteps(place, target, slots, leftOut, functions, owners, progress, copy::isClosed)) {
+                snapshot = steps;
+                place = steps.run(Objects.requireNonNull(copy.snapshot()));
+            }
+            confirm(place, owners);
+        }
+        if (moved != null) {
+            moved.drop(progress);
+        }
+        for (Map.Entry<Integer, Long> step : progress.lastSteps(services.view().get()).entrySet()) {
+            owners.require(step.getKey(), progress.term(step.getKey()), step.getValue());
+        }
+        if (target.isCluster() && moved == null) {
+            results.find(owners.reading(target.home()));
+        }
+        try (LogSteps steps = new LogSteps(place, target, leftOut, functions, owners, progress, results, services)) {
+            while (!copy.isClosed()) {
+                boolean more = steps.step(copy.log(), Long.MAX_VALUE);
+                if (!more) {
+                    owners.flush();
+                }
+                progress.at(steps.place(), owners, !more);
+                if (moved != null) {
+                    more |= moved.look(steps, owners, progress);
+                }
+                if (!more) {
+                    news.await(IDLE_MS);
+                }
+            }
+        }
+    }
+
+    /** Waits until the owners have everything up to a place. */
+    private void confirm(Place place, Owners owners) throws IOException, InterruptedException {
+        owners.flush();
+        progress.at(place, owners, true);
+        while (progress.isAwaited() && !copy.isClosed()) {
+            news.await(IDLE_MS);
+            progress.at(place, owners, true);
+        }
+    }
+
+    /** The oldest offset of the log that may be sent again. */
+    Place oldest() {
+        return progress.oldest();
+    }
+
+    // ---- any thread
+
+    /** The keys of the snapshot that were sent. */
+    long keys() {
+        SnapshotSteps now = snapshot;
+        return now == null ? 0 : now.keys();
+    }
+
+    /** Why the steps stand still; null if they do not. */
+    @Nullable String problem() {
+        return problem == null && moved != null ? moved.problem() : problem;
+    }
+}

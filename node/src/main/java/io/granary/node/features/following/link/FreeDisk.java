@@ -1,0 +1,59 @@
+package io.granary.node.features.following.link;
+
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps a part of the disk free for the node's own files. The thread that receives waits until there is room again. */
+final class FreeDisk {
+
+    /** The disk is looked at each time that so many bytes have arrived. */
+    private static final long LOOK_BYTES = 16 << 20;
+    private static final long FREE_BYTES_MAX = 1L << 30;
+    private static final int FREE_PARTS = 20;
+    private static final long PAUSE_MS = 200;
+
+    private final FileStore disk;
+    private final BooleanSupplier closed;
+    private final Consumer<@Nullable String> problem;
+    private long left = LOOK_BYTES;
+
+    /** @param problem gets the reason of a wait, and null when it has ended */
+    FreeDisk(Path folder, BooleanSupplier closed, Consumer<@Nullable String> problem) throws IOException {
+        disk = Files.getFileStore(folder);
+        this.closed = closed;
+        this.problem = problem;
+    }
+
+    /** Notes that so many bytes will be written. Waits if the disk is nearly full. */
+    void await(long bytes) throws IOException {
+        left -= bytes;
+        if (left > 0) {
+            return;
+        }
+        left = LOOK_BYTES;
+        boolean waits = isNearlyFull();
+        if (waits) {
+            problem.accept("the disk of this node is nearly full");
+        }
+        while (isNearlyFull() && !closed.getAsBoolean()) {
+            try {
+                Thread.sleep(PAUSE_MS);
+            } catch (InterruptedException interrupted) {
+                Thread.currentThread().interrupt();
+                throw new IOException("interrupted", interrupted);
+            }
+        }
+        if (waits) {
+            problem.accept(null);
+        }
+    }
+
+    private boolean isNearlyFull() throws IOException {
+        return disk.getUsableSpace() < Math.min(FREE_BYTES_MAX, disk.getTotalSpace() / FREE_PARTS);
+    }
+}

@@ -1,0 +1,285 @@
+package io.granary.node.features.following.link;
+
+import io.granary.node.features.following.FollowPlan;
+import io.granary.node.network.ByteConnection;
+import io.granary.node.network.Login;
+import io.granary.node.replication.Handshake;
+import io.granary.node.replication.Handshake.Introduction;
+import io.granary.node.replication.Handshake.Step;
+import io.granary.node.replication.Handshake.Wish;
+import io.granary.resp.RequestEncoder;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Receives the snapshot and the replication log of a source as its replica does, and writes them to files as fast as they arrive. If the
+ * connection fails, it continues where the log ends. If the source no longer has the missing part, a new copy begins.
+ */
+final class Intake implements AutoCloseable {
+
+    private static final int LINE_BYTES_MAX = 4096;
+    private static final int PIECE_BYTES = 256 * 1024;
+    private static final long RETRY_MS = 1000;
+    /**
+     * The port that INFO of the source shows. A real one would let Sentinel and clients take this node for a replica, and let the runner look
+     * for the next primary of the source at this node.
+     */
+    private static final int NO_PORT = 0;
+    private static final byte[] NEWLINE = {'\n'};
+
+    /** Begins a new copy with a snapshot. */
+    interface NewCopies {
+        Copy begin(String id, long offset) throws IOException;
+    }
+
+    private final FollowPlan plan;
+    private final LinkServices services;
+    private final NewCopies copies;
+    private final SourceServers servers;
+    private final Path folder;
+    private final Lag lag;
+    private final Thread thread;
+    private volatile @Nullable Copy copy;
+    private volatile @Nullable ByteConnection connection;
+    /** Whether the source has answered PSYNC. Redis begins a snapshot only when a waiting replica has been silent for some seconds. */
+    private volatile boolean greeted;
+    private volatile boolean streams;
+    private volatile @Nullable String problem;
+    /** How long to wait before the next copy; 0 if the present one continues. */
+    private volatile long newCopyWaitMs;
+    private volatile String newCopyReason = "";
+    private volatile boolean closed;
+    /** Whether the source is being asked for its replicas and the end of its log. */
+    private volatile boolean looks;
+
+    /**
+     * @param folder where the copies are
+     * @param known the copy to continue; null for a new one
+     * @param lag learns where the log of the source ends
+     */
+    Intake(FollowPlan plan, SourceServers servers, LinkServices services, Path folder, @Nullable Copy known, NewCopies copies, Lag lag) {
+        this.lag = lag;
+        this.folder = folder;
+        this.servers = servers;
+        this.plan = plan;
+        this.services = services;
+        this.copies = copies;
+        copy = known;
+        thread = Thread.ofPlatform().daemon().name("follow-intake").unstarted(this::run);
+    }
+
+    void start() {
+        thread.start();
+    }
+
+    private void run() {
+        while (!closed) {
+            awaitNewCopy();
+            try {
+                receive();
+            } catch (IOException reason) {
+                problem = String.valueOf(reason.getMessage());
+            } catch (RuntimeException | Error fault) {
+                problem = fault.toString();
+                services.faults().report("the connection to a followed server", fault);
+            }
+            streams = false;
+            pause(newCopyWaitMs > 0 ? 0 : RETRY_MS);
+        }
+    }
+
+    private void awaitNewCopy() {
+        long waitMs = newCopyWaitMs;
+        if (waitMs > 0) {
+            newCopyWaitMs = 0;
+            copy = null;
+            problem = newCopyReason + "; the copy begins again in " + waitMs / 1000 + " s";
+            pause(waitMs);
+        }
+    }
+
+    private void pause(long ms) {
+        try {
+            TimeUnit.MILLISECONDS.sleep(closed ? 0 : ms);
+        } catch (InterruptedException _) {
+            // the link is closed
+        }
+    }
+
+    private void receive() throws IOException {
+        Copy known = copy;
+        boolean continues = known != null && known.isContinuable();
+        InetSocketAddress address = servers.find(continues && known != null ? known.id() : null).address();
+        try (ByteConnection source = services.nodes().openBytes(address, plan.tls())) {
+            greeted = false;
+            connection = source;
+            long askedNanos = services.clock().nanos();
+            Step answer = greet(source, continues && known != null ? new Wish(known.id(), known.log().end() + 1, false) : new Wish(null, -1, false));
+            greeted = true;
+            Copy present;
+            if (answer instanceof Step.FullSync(String id, long offset)) {
+                present = copies.begin(id, offset);
+                lag.told(offset, askedNanos);
+                copy = present;
+                problem = null;
+                Thread.ofVirtual().name("follow-keys").start(() -> present.keysTotal(servers.keys()));
+                receiveSnapshot(source, present);
+            } else {
+                present = Objects.requireNonNull(known);
+                if (answer instanceof Step.Continue(String id) && id != null) {
+                    if (!present.hasAllSent()) {
+                        copy = null;
+                        throw new IOException("the source has failed over together with the node that followed it: the copy begins again");
+                    }
+                    present.rename(id);
+                }
+                services.log().notice("Following " + name() + " from offset " + present.log().end() + " on");
+            }
+            problem = null;
+            streams = true;
+            receiveLog(source, present);
+        }
+    }
+
+    /** Speaks as a replica does, up to the answer to PSYNC. */
+    private Step greet(ByteConnection source, Wish wish) throws IOException {
+        Login login = new Login(plan.username(), plan.password());
+        Handshake handshake = new Handshake(new Introduction(login, NO_PORT, ""), wish);
+        introduce(source, login);
+        source.send(handshake.opening());
+        while (true) {
+            Step step = handshake.answered(source.line(LINE_BYTES_MAX));
+            switch (step) {
+                case Step.Send(byte[] requests) -> source.send(requests);
+                case Step.Wait _ -> { }
+                case Step.Retry(String reason) -> throw new IOException(reason);
+                case Step.Refuse(String reason) -> throw new IOException(reason);
+                case Step.FullSync _, Step.Continue _ -> {
+                    return step;
+                }
+            }
+        }
+    }
+
+    /** Asks a node of Granary not to count this connection as a replica, as for backups. Other servers answer with an error. */
+    private static void introduce(ByteConnection source, Login login) throws IOException {
+        if (!login.isEmpty()) {
+            source.send(login.request());
+            source.line(LINE_BYTES_MAX);
+        }
+        source.send(RequestEncoder.encode("REPLCONF", "backup", "1"));
+        source.line(LINE_BYTES_MAX);
+    }
+
+    private void receiveSnapshot(ByteConnection source, Copy present) throws IOException {
+        ReceivedSnapshot snapshot = Objects.requireNonNull(present.snapshot());
+        String announcement = source.line(LINE_BYTES_MAX);
+        while (announcement.isEmpty()) {
+            announcement = source.line(LINE_BYTES_MAX);
+        }
+        services.log().notice("Copying the data of " + name() + " at offset " + present.log().end());
+        snapshot.receive(announcement, source, disk());
+        present.snapshotArrived();
+    }
+
+    private void receiveLog(ByteConnection source, Copy present) throws IOException {
+        acknowledge();
+        ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
+        FreeDisk disk = disk();
+        while (!closed) {
+            disk.await(source.read(piece.clear()));
+            present.log().append(piece.flip());
+        }
+    }
+
+    private FreeDisk disk() throws IOException {
+        return new FreeDisk(folder, () -> closed, reason -> problem = reason);
+    }
+
+    // ---- any thread
+
+    /** Tells the source that the connection is alive, and ends a connection that is silent for too long. Called once a second. */
+    void tick() {
+        if (greeted && !looks) {
+            looks = true;
+            Thread.ofVirtual().name("follow-servers").start(this::look);
+        }
+        ByteConnection open = connection;
+        if (open == null || !open.isOpen()) {
+            return;
+        }
+        if (open.silentMs() > services.configuration().number("repl-timeout").value() * 1000) {
+            problem = "the source is silent";
+            open.close();
+            return;
+        }
+        acknowledge();
+    }
+
+    private void look() {
+        Copy present = copy;
+        long askedNanos = services.clock().nanos();
+        long offset = servers.look();
+        if (present != null && offset >= 0) {
+            present.earlierRunnersEnded(offset);
+            lag.told(offset, askedNanos);
+        }
+        looks = false;
+    }
+
+    private void acknowledge() {
+        ByteConnection open = connection;
+        Copy present = copy;
+        if (open != null && present != null && greeted) {
+            try {
+                open.send(streams ? RequestEncoder.encode("REPLCONF", "ACK", Long.toString(present.log().end())) : NEWLINE);
+            } catch (IOException _) {
+                // the thread that reads from the connection learns of it as well
+            }
+        }
+    }
+
+    /** Gives up the present copy. The source is asked for a new snapshot after some time. */
+    void renew(long waitMs, String reason) {
+        newCopyReason = reason;
+        newCopyWaitMs = waitMs;
+        ByteConnection open = connection;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    private String name() {
+        return servers.present().toString();
+    }
+
+    /** Whether the log of the source arrives at this moment. */
+    boolean streams() {
+        return streams;
+    }
+
+    /** Why nothing arrives from the source; null if something does. */
+    @Nullable String problem() {
+        return problem;
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        thread.interrupt();
+        ByteConnection open = connection;
+        if (open != null) {
+            open.close();
+        }
+        try {
+            thread.join();
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

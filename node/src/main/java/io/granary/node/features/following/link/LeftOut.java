@@ -1,0 +1,42 @@
+package io.granary.node.features.following.link;
+
+import io.granary.resp.Request;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * What the operator does not want to copy: {@code type:NAME}, as TYPE prints the name, and {@code command:NAME}. A name that ends with
+ * {@code *} stands for all that begin so.
+ */
+final class LeftOut {
+
+    private static final String TYPE = "type:";
+    private static final String COMMAND = "command:";
+    private static final int NAME_CHARS_MAX = 128;
+
+    private final List<String> types;
+    private final List<String> commands;
+
+    LeftOut(List<String> entries) {
+        types = names(entries, TYPE);
+        commands = names(entries, COMMAND);
+    }
+
+    private static List<String> names(List<String> entries, String kind) {
+        return entries.stream().filter(entry -> entry.startsWith(kind)).map(entry -> entry.substring(kind.length()).toLowerCase(Locale.ROOT)).toList();
+    }
+
+    /** Whether the values of a module's type are left out. */
+    boolean hasType(String name) {
+        return has(types, name.toLowerCase(Locale.ROOT));
+    }
+
+    boolean hasCommand(Request request) {
+        return !commands.isEmpty() && has(commands, request.toText(0, NAME_CHARS_MAX).toLowerCase(Locale.ROOT));
+    }
+
+    private static boolean has(List<String> names, String name) {
+        return names.stream().anyMatch(
+                each -> each.endsWith("*") ? name.startsWith(each.substring(0, each.length() - 1)) : name.equals(each));
+    }
+}

@@ -1,0 +1,31 @@
+package io.granary.node.features.following.link;
+
+import io.granary.gossip.ClusterView;
+import io.granary.node.config.Configuration;
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.fault.Faults;
+import io.granary.node.log.NodeLog;
+import io.granary.node.network.NodeConnector;
+import io.granary.node.replication.replicas.Acknowledgements;
+import io.granary.node.system.Clock;
+import io.granary.slots.command.CommandTable;
+import io.netty.buffer.ByteBufAllocator;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+
+/**
+ * The parts of the node that the links to followed servers use.
+ *
+ * @param commands makes what changes keys of this node, for one thread
+ * @param acknowledgements those of the replicas of this node
+ */
+public record LinkServices(
+        Supplier<ClusterView> view, CommandTable<NodeCall> table, Supplier<BackgroundCommands> commands,
+        Acknowledgements acknowledgements, NodeConnector nodes, Supplier<ByteBufAllocator> allocator, Configuration configuration, Clock clock, Faults faults, NodeLog log) {
+
+    /** A keyspace for commands over several slots. */
+    Scratch scratch() {
+        return new Scratch(configuration.flag("rdbcompression"), allocator.get(), new SplittableRandom(clock.nanos()));
+    }
+}

@@ -1,0 +1,282 @@
+package io.granary.node.features.following.link;
+
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.dispatch.SlotTrim;
+import io.granary.node.routing.Router;
+import io.granary.node.system.Clock;
+import io.granary.resp.Request;
+import io.granary.resp.RequestDecoder;
+import io.granary.resp.RequestLimits;
+import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.CommandTable;
+import io.granary.slots.command.Group;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.Set;
+
+/**
+ * Sends the replication log of a source to the owners of its keys. A request or transaction whose keys lie in one slot goes there as it is.
+ * Others are divided ({@link SlotParts}), or calculated ({@link ManySlots}).
+ */
+final class LogSteps implements AutoCloseable {
+
+    private static final int BUFFER_BYTES = 1 << 20;
+    private static final int SHOWN_CHARS = 64;
+    private static final int STEP_BYTES = 64 * 1024;
+    private static final int BUFFER_BYTES_MAX = Integer.MAX_VALUE - 8;
+    static final RequestLimits LIMITS = new RequestLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, 64 * 1024, Long.MAX_VALUE, true);
+
+    /** Requests that every server replicates, although they do not change data. */
+    private static final Set<String> NO_CHANGES = Set.of("ping", "replconf", "publish", "spublish", "script|load", "script|flush");
+    private static final Set<String> FLUSHES = Set.of("flushall", "flushdb");
+
+    private final CommandTable<NodeCall> table;
+    private final Target target;
+    private final LeftOut leftOut;
+    private final ClusterFunctions functions;
+    private final Owners owners;
+    private final Progress progress;
+    private final SlotParts parts = new SlotParts();
+    private final ManySlots manySlots;
+    private final Clock clock;
+    private final RequestDecoder decoder = new RequestDecoder(LIMITS);
+    private final Request request = new Request();
+
+    private Arena arena = Arena.ofConfined();
+    private MemorySegment buffer = arena.allocate(BUFFER_BYTES);
+    /** The offset of the source at the beginning of the buffer. */
+    private long base;
+    private int filled;
+    /** The beginning of the first unit that is not sent yet. */
+    private int unit;
+    /** The end of the last request that was decoded. */
+    private int decoded;
+    private int database;
+    /** Whether the buffer has requests that are not decoded yet. */
+    private boolean left;
+    /** Whether the last request took long, because its keys lie in several slots. */
+    private boolean stops;
+
+    // The open transaction: whether there is one, the slot of its keys, and whether it can go there as it is.
+    private boolean open;
+    private int slot;
+    private boolean plain;
+
+    /** @param results those of the commands over several slots */
+    LogSteps(
+            Place from, Target target, LeftOut leftOut, ClusterFunctions functions, Owners owners, Progress progress, Results results,
+            LinkServices services) {
+        table = services.table();
+        clock = services.clock();
+        manySlots = new ManySlots(table, target, leftOut, owners, progress, results, services::scratch, parts);
+        this.target = target;
+        this.leftOut = leftOut;
+        this.functions = functions;
+        this.owners = owners;
+        this.progress = progress;
+        base = from.offset();
+        database = from.database();
+    }
+
+    /** The point behind the last complete unit. */
+    Place place() {
+        return Place.inLog(base + unit, database);
+    }
+
+    /**
+     * Sends a part of what has arrived: so much that it takes little time. Then the caller learns how far the owners are. Returns false if
+     * nothing is left.
+     *
+     * @param limit the offset behind which no unit begins
+     */
+    boolean step(ReceivedLog log, long limit) throws IOException, CopyFailure {
+        int read = log.read(base + filled, buffer.asSlice(filled).asByteBuffer());
+        if (read == 0 && !left) {
+            return false;
+        }
+        filled += read;
+        left = false;
+        stops = false;
+        int end = decoded + STEP_BYTES;
+        while (decoded < filled) {
+            if (stops || decoded >= end || !open && base + decoded >= limit) {
+                left = true;
+                return true;
+            }
+            RequestDecoder.Result result = decoder.decode(buffer, decoded, filled, request);
+            if (result == RequestDecoder.Result.ERROR) {
+                throw new CopyFailure("the log of the source cannot be read: " + decoder.error());
+            }
+            if (result == RequestDecoder.Result.INCOMPLETE) {
+                decoder.reset();
+                break;
+            }
+            int from = decoded;
+            decoded = decoder.consumed();
+            if (result == RequestDecoder.Result.COMPLETE) {
+                take(from);
+                request.trim();
+            }
+            unit = open ? unit : decoded;
+        }
+        makeRoom();
+        return true;
+    }
+
+    /** Drops the units that were sent. A unit that is longer than the buffer makes the buffer grow. */
+    private void makeRoom() throws CopyFailure {
+        if (unit > 0) {
+            MemorySegment.copy(buffer, unit, buffer, 0, filled - unit);
+            base += unit;
+            filled -= unit;
+            decoded -= unit;
+            unit = 0;
+        }
+        if (filled == buffer.byteSize()) {
+            if (filled == BUFFER_BYTES_MAX) {
+                throw new CopyFailure("the source has sent a request or transaction of more than 2 GB");
+            }
+            move(Math.min(BUFFER_BYTES_MAX, 2L * filled));
+        } else if (buffer.byteSize() > BUFFER_BYTES && filled < BUFFER_BYTES) {
+            move(BUFFER_BYTES);
+        }
+    }
+
+    private void move(long bytes) {
+        Arena other = Arena.ofConfined();
+        MemorySegment moved = other.allocate(bytes);
+        MemorySegment.copy(buffer, 0, moved, 0, filled);
+        arena.close();
+        arena = other;
+        buffer = moved;
+    }
+
+    // ---- units
+
+    /** Takes the request that was just decoded. */
+    private void take(int from) throws IOException, CopyFailure {
+        Command<NodeCall> command = table.find(request);
+        SlotSet trimmed = target.isPart() ? SlotTrim.slots(request) : null;
+        if (trimmed != null) {
+            // the slots have moved away, or a client has emptied them. If they still belong to this source, they are copied again
+            trimmed.forEach(progress::drop);
+            plain = false;
+        } else if (command == null || !command.accepts(request.count())) {
+            if (!leftOut.hasCommand(request)) {
+                throw new IOException("the source uses the command '" + request.toText(0, SHOWN_CHARS)
+                        + "', which this version does not have with these arguments");
+            }
+            plain = false;
+        } else if (open) {
+            if (command.name().equals("EXEC")) {
+                open = false;
+                endTransaction();
+            } else {
+                plain &= isChange(command);
+                slot = Router.join(slot, target.slotOf(request, command));
+            }
+        } else if (command.name().equals("MULTI")) {
+            open = true;
+            plain = true;
+            slot = Router.NO_KEYS;
+        } else if (isChange(command) && target.slotOf(request, command) >= 0) {
+            send(target.slotOf(request, command), from);
+        } else {
+            divide(command, from);
+            parts.send(position(), owners, progress);
+        }
+    }
+
+    /** Whether a request is a change of keys that an owner can repeat as it is. */
+    private boolean isChange(Command<NodeCall> command) {
+        return command.is(CommandFlag.WRITE) && command.group() != Group.SCRIPTING && !leftOut.hasCommand(request)
+                && !exceedsSlots(command) && !(target.isCluster() && command.is(CommandFlag.WHOLE_KEYSPACE));
+    }
+
+    private boolean exceedsSlots(Command<NodeCall> command) {
+        return target.isCluster() && ManySlots.exceedsSlots(request, command);
+    }
+
+    private long position() {
+        return Place.position(base + decoded);
+    }
+
+    private void send(int toSlot, int from) throws IOException {
+        if (!progress.has(toSlot)) {
+            return;
+        }
+        long position = position();
+        Outlet owner = owners.of(toSlot);
+        owner.begin(toSlot, database, progress.term(toSlot), progress.previous(toSlot), position);
+        owner.write(buffer, from, decoded - from);
+        progress.sent(toSlot, position);
+    }
+
+    private void endTransaction() throws IOException, CopyFailure {
+        if (plain && slot >= 0) {
+            send(slot, unit);
+            return;
+        }
+        int end = decoded;
+        int at = unit;
+        while (at < end) {
+            decoder.decode(buffer, at, end, request);
+            decoded = decoder.consumed();
+            Command<NodeCall> command = table.find(request);
+            if (command != null && !command.name().equals("MULTI") && !command.name().equals("EXEC")) {
+                divide(command, at);
+            }
+            at = decoded;
+        }
+        decoded = end;
+        parts.send(position(), owners, progress);
+    }
+
+    /** Adds a request to the parts of its slots. */
+    private void divide(Command<NodeCall> command, int from) throws IOException, CopyFailure {
+        if (target.isPart() && SlotTrim.slots(request) != null) {
+            return;
+        }
+        if (command.name().equals("SELECT")) {
+            database = Integer.parseInt(request.toText(1));
+        } else if (command.group() == Group.SCRIPTING) {
+            if (command.name().startsWith("FUNCTION ")) {
+                functions.repeat(request);
+            } else if (!command.name().startsWith("SCRIPT ")) {
+                throw new CopyFailure("the source sends scripts instead of their changes; from Redis 5 on, CONFIG SET lua-replicate-commands yes changes this there");
+            }
+        } else if (NO_CHANGES.contains(command.fullName()) || !command.is(CommandFlag.WRITE) || leftOut.hasCommand(request)) {
+            return;
+        } else if (target.slotOf(request, command) >= 0 && !exceedsSlots(command)) {
+            parts.add(target.slotOf(request, command), database, buffer, from, decoded - from);
+        } else if (FLUSHES.contains(command.fullName())) {
+            // an owner takes no transaction with it
+            parts.send(Place.position(base + from), owners, progress);
+            for (int each = 0; each < Slot.COUNT; each++) {
+                if (progress.has(each) && progress.mayHaveKeys(each)) {
+                    send(each, from);
+                }
+            }
+        } else if (command.is(CommandFlag.WHOLE_KEYSPACE)) {
+            throw new CopyFailure("the source has run '" + command.fullName() + "', which changes all slots at once");
+        } else if (!ManyKeys.divide(request, command, database, parts)) {
+            if (target.isPart()) {
+                throw new CopyFailure("a cluster has sent '" + command.fullName() + "' for keys of several slots");
+            }
+            // what comes before it in the transaction
+            parts.send(Place.position(base + from), owners, progress);
+            stops |= manySlots.run(new RequestsAhead.Log(buffer, filled, base), from, database, position(), clock.unixMs());
+        }
+    }
+
+    @Override
+    public void close() {
+        manySlots.close();
+        parts.close();
+        arena.close();
+    }
+}

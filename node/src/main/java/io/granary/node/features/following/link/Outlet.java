@@ -1,0 +1,173 @@
+package io.granary.node.features.following.link;
+
+import io.granary.node.features.following.ReservedNames;
+import io.granary.node.network.ByteConnection;
+import io.granary.resp.RequestEncoder;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection to one owner of slots, which carries steps. One thread sends. It never keeps a step: if the connection fails, the steps come
+ * from the journal again.
+ */
+final class Outlet implements AutoCloseable {
+
+    private static final int BATCH_BYTES = 64 * 1024;
+    private static final int LINE_BYTES_MAX = 4096;
+    private static final int NO_DATABASE = -1;
+    private static final byte[] TYPE = {'T', 'Y', 'P', 'E'};
+    private static final byte[] STEP =
+            "*7\r\n$7\r\nCLUSTER\r\n$8\r\nFOLLOWED\r\n$4\r\nSTEP\r\n".getBytes(StandardCharsets.US_ASCII);
+
+    private final ByteConnection connection;
+    private final ByteBufAllocator allocator;
+    private final Signal news;
+    private ByteBuf batch;
+    private int database = NO_DATABASE;
+    private long sent;
+    private volatile long done;
+    /** A slot of the owner. */
+    private int slot;
+    private int questions;
+    private volatile int answers;
+    private volatile @Nullable StepRefusal refusal;
+
+    /**
+     * Takes over a connection that has begun a copy.
+     *
+     * @param news is raised when steps are done, or the connection fails
+     */
+    Outlet(ByteConnection connection, ByteBufAllocator allocator, Signal news) {
+        this.connection = connection;
+        this.allocator = allocator;
+        this.news = news;
+        batch = allocator.directBuffer(BATCH_BYTES);
+        Thread.ofVirtual().name("followed-steps").start(this::listen);
+    }
+
+    /** Reads the acknowledgements. */
+    private void listen() {
+        int answered = 0;
+        try {
+            while (true) {
+                String line = connection.line(LINE_BYTES_MAX);
+                if (line.startsWith(":")) {
+                    done = Long.parseLong(line.substring(1));
+                    news.raise();
+                } else if (line.startsWith("+")) {
+                    answered++;
+                    answers = answered;
+                    news.raise();
+                } else if (line.startsWith("-")) {
+                    refusal = StepRefusal.of(line.substring(1));
+                    break;
+                }
+            }
+        } catch (IOException | NumberFormatException failure) {
+            refusal = StepRefusal.later(connection + ": " + failure.getMessage());
+        }
+        news.raise();
+        connection.close();
+    }
+
+    // ---- steps
+
+    /** Deletes the keys of a slot, unless that was done for this copy before. */
+    void clear(int ofKeys, long term) throws IOException {
+        slot = ofKeys;
+        write(RequestEncoder.encode("CLUSTER", "FOLLOWED", "CLEAR", Integer.toString(ofKeys), Long.toString(term)));
+        sent++;
+    }
+
+    /** Begins a step. The caller appends one unit. */
+    void begin(int ofKeys, int inDatabase, long term, long previous, long position) throws IOException {
+        slot = ofKeys;
+        if (inDatabase != database) {
+            write(RequestEncoder.encode("SELECT", Integer.toString(inDatabase)));
+            database = inDatabase;
+        }
+        write(STEP);
+        argument(ofKeys);
+        argument(term);
+        argument(previous);
+        argument(position);
+        sent++;
+    }
+
+    private void argument(long number) throws IOException {
+        String digits = Long.toString(number);
+        write(("$" + digits.length() + "\r\n" + digits + "\r\n").getBytes(StandardCharsets.US_ASCII));
+    }
+
+    void write(byte[] bytes) throws IOException {
+        write(MemorySegment.ofArray(bytes), 0, bytes.length);
+    }
+
+    void write(MemorySegment bytes, long from, long length) throws IOException {
+        long at = from;
+        while (at < from + length) {
+            int part = (int) Math.min(batch.writableBytes(), from + length - at);
+            batch.writeBytes(bytes.asSlice(at, part).asByteBuffer());
+            at += part;
+            if (batch.writableBytes() == 0) {
+                flush();
+            }
+        }
+    }
+
+    /** Asks the owner to answer when it has applied all steps so far, without its replicas. */
+    void ask() throws IOException {
+        write(RequestEncoder.encode("CLUSTER", "FOLLOWED", "READ", Integer.toString(slot)));
+        write(RequestEncoder.encode(TYPE, ReservedNames.link(slot)));
+        questions++;
+    }
+
+    /** Whether the owner has answered all questions. */
+    boolean hasAnswered() {
+        return answers == questions;
+    }
+
+    /** The unit has selected another database. */
+    void databaseChanged() {
+        database = NO_DATABASE;
+    }
+
+    /** Sends what was written. */
+    void flush() throws IOException {
+        if (batch.isReadable()) {
+            ByteBuf full = batch;
+            batch = allocator.directBuffer(BATCH_BYTES);
+            connection.send(full);
+        }
+    }
+
+    // ---- acknowledgements
+
+    /** The number of steps that were written. */
+    long sent() {
+        return sent;
+    }
+
+    /** The number of steps that the owner and its replicas have. */
+    long done() {
+        return done;
+    }
+
+    /** Throws an exception if the owner has refused a step, or the connection has failed. */
+    void check() throws StepRefusal {
+        StepRefusal reason = refusal;
+        if (reason != null) {
+            throw reason;
+        }
+    }
+
+    @Override
+    public void close() {
+        connection.close();
+        batch.release();
+    }
+}

@@ -1,0 +1,38 @@
+package io.granary.node.features.following.link;
+
+/**
+ * A point between two steps of a copy, from which it can continue.
+ *
+ * @param stage which part of the copy comes next
+ * @param batches the batches of the snapshot before this point
+ * @param database the database that the source has selected
+ * @param offset the offset of the source before this point
+ */
+record Place(Stage stage, long batches, int database, long offset) {
+
+    /** The parts of a copy. */
+    enum Stage {
+        /** The slots are emptied. */
+        CLEAR,
+        SNAPSHOT,
+        /** The replication log behind the snapshot. */
+        LOG
+    }
+
+    /** The position of a step at an offset of the log: behind all steps of the snapshot. */
+    private static final long FIRST_OF_LOG = 1L << 62;
+
+    /** The position of the step with the unit that ends at an offset of the log. */
+    static long position(long offset) {
+        return FIRST_OF_LOG + offset;
+    }
+
+    /** The beginning of a copy. */
+    static Place first(long offset) {
+        return new Place(Stage.CLEAR, 0, 0, offset);
+    }
+
+    static Place inLog(long offset, int database) {
+        return new Place(Stage.LOG, 0, database, offset);
+    }
+}

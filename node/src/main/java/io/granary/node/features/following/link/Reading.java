@@ -1,0 +1,107 @@
+package io.granary.node.features.following.link;
+
+import io.granary.node.network.ByteConnection;
+import io.granary.resp.RequestEncoder;
+import io.granary.slots.packed.NativeBytes;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A connection to one owner of slots, which reads values. They never lie on the heap. Several questions may be asked before the first answer
+ * is read. For one thread.
+ */
+final class Reading implements AutoCloseable {
+
+    private static final int LINE_BYTES_MAX = 4096;
+    private static final int PIECE_BYTES = 64 * 1024;
+    private static final byte[] DUMP = bytes("DUMP");
+    private static final byte[] EXPIRY = bytes("PEXPIRETIME");
+    private static final byte[] FIELD = bytes("HGET");
+    private static final byte[] FIELDS = bytes("HKEYS");
+
+    private final ByteConnection connection;
+    private final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
+
+    /** @param connection is logged in and has begun a copy */
+    Reading(ByteConnection connection) {
+        this.connection = connection;
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private void ask(int slot, int database, byte[][]... requests) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        out.writeBytes(RequestEncoder.encode("SELECT", Integer.toString(database)));
+        for (byte[][] request : requests) {
+            out.writeBytes(RequestEncoder.encode("CLUSTER", "FOLLOWED", "READ", Integer.toString(slot)));
+            out.writeBytes(RequestEncoder.encode(request));
+        }
+        connection.send(out.toByteArray());
+    }
+
+    /** Asks for a key. The answers are a {@link #string} as DUMP gives it, and its expiry as a {@link #number}. */
+    void askForKey(int slot, int database, byte[] key) throws IOException {
+        ask(slot, database, new byte[][] {DUMP, key}, new byte[][] {EXPIRY, key});
+    }
+
+    /** Asks for a field of a hash. The answer is a {@link #string}. */
+    void askForField(int slot, byte[] key, String field) throws IOException {
+        ask(slot, 0, new byte[][] {FIELD, key, bytes(field)});
+    }
+
+    /** The fields of a hash. */
+    List<String> fields(int slot, byte[] key) throws IOException {
+        ask(slot, 0, new byte[][] {FIELDS, key});
+        long count = length('*');
+        List<String> fields = new ArrayList<>();
+        for (long i = 0; i < count; i++) {
+            length('$');
+            fields.add(connection.line(LINE_BYTES_MAX));
+        }
+        return fields;
+    }
+
+    /** Reads a string. Returns false if there is none. */
+    boolean string(NativeBytes into) throws IOException {
+        long left = length('$');
+        into.clear();
+        if (left < 0) {
+            return false;
+        }
+        while (left > 0) {
+            piece.clear().limit((int) Math.min(PIECE_BYTES, left));
+            left -= connection.read(piece);
+            piece.flip();
+            into.append(MemorySegment.ofBuffer(piece), 0, piece.remaining());
+        }
+        connection.line(2);
+        return true;
+    }
+
+    long number() throws IOException {
+        return length(':');
+    }
+
+    private long length(char type) throws IOException {
+        String line = connection.line(LINE_BYTES_MAX);
+        if (line.startsWith("-")) {
+            throw StepRefusal.of(line.substring(1));
+        }
+        if (!line.matches("[:$*]-?\\d{1,18}|:\\d{19}") || line.charAt(0) != type) {
+            throw new IOException("an owner of slots answers '" + line + "'");
+        }
+        return Long.parseLong(line.substring(1));
+    }
+
+    @Override
+    public void close() {
+        connection.close();
+    }
+}

@@ -1,0 +1,87 @@
+package io.granary.node.features.following.link;
+
+import io.granary.node.features.following.ReservedNames;
+import io.granary.slots.packed.NativeBytes;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+
+/**
+ * The results of commands over several slots, beside the state of the link ({@link StoredLink}). They are stored before any of them is
+ * applied. So if such a command has to be repeated after a failure, it has the same result, although its keys may have changed since.
+ */
+final class Results {
+
+    private static final String FIELD = "result:";
+    private static final int READ_MAX = 500;
+
+    private final byte[] key = ReservedNames.link(Target.CLUSTER_HOME);
+    /** The beginning of the fields with results of this copy. Another copy may have the same positions. */
+    private final String prefix;
+    /** The positions of the results that are stored. */
+    private final TreeSet<Long> stored = new TreeSet<>();
+    private final List<String> ofOtherCopies = new ArrayList<>();
+
+    /** @param term the number of the copy */
+    Results(long term) {
+        prefix = FIELD + term + ":";
+    }
+
+    /** Finds out which results are stored, also those of an earlier runner. */
+    void find(Reading home) throws IOException {
+        stored.clear();
+        ofOtherCopies.clear();
+        for (String field : home.fields(Target.CLUSTER_HOME, key)) {
+            if (field.startsWith(prefix)) {
+                stored.add(Long.parseLong(field.substring(prefix.length())));
+            } else if (field.startsWith(FIELD)) {
+                ofOtherCopies.add(field);
+            }
+        }
+    }
+
+    /** Whether the result of the command at a position is stored. */
+    boolean has(long position) {
+        return stored.contains(position);
+    }
+
+    /** The positions of the next stored results. */
+    List<Long> from(long position) {
+        return stored.tailSet(position).stream().limit(READ_MAX).toList();
+    }
+
+    /** Asks for a result. The answer is a {@link Reading#string}. */
+    void ask(long position, Reading home) throws IOException {
+        home.askForField(Target.CLUSTER_HOME, key, prefix + position);
+    }
+
+    /** There is no result at this position. */
+    void forget(long position) {
+        stored.remove(position);
+    }
+
+    /** Adds the requests that store a result, unless there is one already, and drop results that are no longer needed. */
+    void store(long position, NativeBytes result, long oldestNeeded, SlotParts parts) {
+        ofOtherCopies.forEach(field -> drop(field, parts));
+        ofOtherCopies.clear();
+        while (!stored.isEmpty() && stored.first() <= oldestNeeded) {
+            drop(prefix + Objects.requireNonNull(stored.pollFirst()), parts);
+        }
+        NativeBytes out = parts.request(Target.CLUSTER_HOME, 0);
+        Requests.begin(out, "HSETNX", 4);
+        Requests.argument(out, key);
+        Requests.argument(out, prefix + position);
+        Requests.argument(out, result.segment(), 0, result.length());
+        stored.add(position);
+        result.close();
+    }
+
+    private void drop(String field, SlotParts parts) {
+        NativeBytes out = parts.request(Target.CLUSTER_HOME, 0);
+        Requests.begin(out, "HDEL", 3);
+        Requests.argument(out, key);
+        Requests.argument(out, field);
+    }
+}

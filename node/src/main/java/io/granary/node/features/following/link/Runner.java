@@ -1,0 +1,250 @@
+package io.granary.node.features.following.link;
+
+import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.link.SourceServers.Server;
+import io.granary.node.features.following.link.StoredLink.State;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets this node follow a source as long as the plan is in force and this node owns the home slot of the link. Any other owner of this slot
+ * continues where this node has stopped. There is no thread unless the cluster has followed a server since the start of this node.
+ */
+public final class Runner implements AutoCloseable {
+
+    private static final long PERIOD_MS = 200;
+    private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long UNWANTED_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final LinkServices services;
+    private final Path folder;
+    private final TakeOver takeOver;
+    private final Signal news = new Signal();
+    private final Thread thread = Thread.ofPlatform().daemon().name("follow").unstarted(this::run);
+    private volatile @Nullable FollowPlan plan;
+    private volatile @Nullable SourceTopology topology;
+    /** Why this node does not follow the source although it is the runner, or null. */
+    private volatile @Nullable String obstacle;
+    private @Nullable FollowPlan followed;
+    private ShardLinks shardLinks = new ShardLinks(Map.of());
+    private @Nullable Terms terms;
+    private List<Server> serversStored = List.of();
+    private final Map<String, Link> links = new ConcurrentSkipListMap<>();
+    private volatile boolean closed;
+    private long tickedNanos;
+    /** When this node was the runner last. */
+    private long wantedNanos;
+    /** Whether there may be files of links. */
+    private boolean filesLeft = true;
+
+    /**
+     * @param folder for files that this node can lose
+     * @param inForce the plan that this node follows now, or null; {@link #planned} tells it a moment later
+     * @param end ends the plan at all nodes, so that clients may write there
+     */
+    public Runner(LinkServices services, Path folder, Supplier<@Nullable FollowPlan> inForce, Runnable end) {
+        this.services = services;
+        this.folder = folder;
+        takeOver = new TakeOver(services, inForce, end, () -> closed);
+        wantedNanos = services.clock().nanos();
+    }
+
+    /** The cluster has another plan now. From any thread. */
+    public synchronized void planned(FollowPlan latest) {
+        plan = latest;
+        if (thread.getState() == Thread.State.NEW && (latest.isInForce() || Files.exists(folder)) && !closed) {
+            thread.start();
+        }
+        news.raise();
+    }
+
+    private void run() {
+        while (!closed) {
+            try {
+                news.await(PERIOD_MS);
+                look();
+            } catch (InterruptedException _) {
+                return;
+            } catch (IOException notNow) {
+                services.log().debug("The links to followed servers wait: " + notNow.getMessage());
+            } catch (RuntimeException | Error fault) {
+                services.faults().report("the links to followed servers", fault);
+            }
+        }
+    }
+
+    private void look() throws IOException {
+        FollowPlan latest = plan;
+        boolean wanted = latest != null && latest.isInForce()
+                && services.view().get().isMine(Target.home(latest.standaloneServer()));
+        if (latest == null || !wanted) {
+            topology = null;
+            obstacle = null;
+            keepOnly(Set.of());
+            if (latest != null) {
+                deleteFiles(latest);
+            }
+            return;
+        }
+        wantedNanos = services.clock().nanos();
+        filesLeft = true;
+        SourceTopology present = topology;
+        if (present == null || !latest.equals(followed)) {
+            keepOnly(Set.of());
+            obstacle = takeOver.obstacle(latest);
+            if (obstacle != null) {
+                return;
+            }
+            present = new SourceTopology(latest, services, storedServers(latest));
+            shardLinks = new ShardLinks(storedShards(latest));
+            topology = present;
+            followed = latest;
+        }
+        Map<String, SourceShard> shards = shardLinks.assign(present.shards());
+        keepOnly(shards.keySet());
+        for (Map.Entry<String, SourceShard> each : shards.entrySet()) {
+            Link known = links.get(each.getKey());
+            if (known == null) {
+                Link begun = new Link(latest, each.getKey(), shardLinks.isNew(each.getKey()), each.getValue(), terms(), services, folder);
+                links.put(each.getKey(), begun);
+                begun.start();
+            } else {
+                known.told(each.getValue());
+            }
+        }
+        boolean ticks = services.clock().nanos() - tickedNanos >= TICK_NANOS;
+        tickedNanos = ticks ? services.clock().nanos() : tickedNanos;
+        for (Link link : links.values()) {
+            link.measure();
+            if (ticks) {
+                link.tick();
+                if (link.shard().isPart()) {
+                    present.learn(link.servers());
+                } else {
+                    present.only(link.servers());
+                }
+            }
+        }
+        if (ticks) {
+            storeServers(latest, present.known());
+            takeOver.look(latest, links.values().stream().map(link -> link.servers().getFirst()).toList());
+        }
+    }
+
+    /** Deletes what an earlier run of this node has received, when another node has surely taken its place. */
+    private void deleteFiles(FollowPlan latest) throws IOException {
+        if (filesLeft && (!latest.isInForce() || services.clock().nanos() - wantedNanos > UNWANTED_NANOS)) {
+            Link.deleteFiles(folder);
+            filesLeft = false;
+        }
+    }
+
+    /** The servers that an earlier runner knew. The one that the plan names may have failed. */
+    private List<Server> storedServers(FollowPlan latest) throws IOException {
+        try (StoredLink stored = storedServers(latest.standaloneServer());
+                StoredLink only = new StoredLink(services.commands().get(), Target.home(latest.standaloneServer()), "")) {
+            State found = stored.read();
+            serversStored = found == null || found.term() != latest.firstTerm() ? List.of() : found.servers();
+            State ofLink = only.read();
+            return Stream.concat(serversStored.stream(), ofLink == null || ofLink.term() < latest.firstTerm() ? Stream.of() : ofLink.servers().stream()).toList();
+        }
+    }
+
+    /** The servers of each shard that an earlier runner followed. */
+    private Map<String, List<Server>> storedShards(FollowPlan latest) throws IOException {
+        Map<String, List<Server>> shards = new HashMap<>();
+        int home = Target.home(latest.standaloneServer());
+        try (StoredLink all = storedServers(latest.standaloneServer())) {
+            for (String name : all.shards()) {
+                try (StoredLink stored = new StoredLink(services.commands().get(), home, name)) {
+                    State found = stored.read();
+                    shards.put(name, found == null ? List.of() : found.servers());
+                }
+            }
+        }
+        return shards;
+    }
+
+    private Terms terms() {
+        Terms present = terms;
+        if (present == null) {
+            present = new Terms(services.clock(), services.view().get().myself().id().hashCode());
+            terms = present;
+        }
+        return present;
+    }
+
+    private void storeServers(FollowPlan latest, List<Server> servers) throws IOException {
+        if (!servers.equals(serversStored)) {
+            try (StoredLink stored = storedServers(latest.standaloneServer())) {
+                stored.write(new State(latest.firstTerm(), "", 0, 0, servers));
+                serversStored = servers;
+            }
+        }
+    }
+
+    private StoredLink storedServers(int standaloneServer) {
+        return new StoredLink(services.commands().get(), Target.home(standaloneServer), "-servers");
+    }
+
+    /** Ends the links with other names than these, and those that have ended by themselves. */
+    private void keepOnly(Set<String> names) {
+        for (Map.Entry<String, Link> each : Map.copyOf(links).entrySet()) {
+            if (!names.contains(each.getKey()) || each.getValue().hasEnded()) {
+                links.remove(each.getKey());
+                each.getValue().close();
+            }
+        }
+    }
+
+    /** The links of this node; empty if it is not the runner. */
+    Collection<Link> links() {
+        return links.values();
+    }
+
+    /** Whether the cluster has all slots of the source from their present owners. */
+    boolean isSettled() {
+        return topology != null && links.values().stream().allMatch(Link::hasAllSlots);
+    }
+
+    /** Lets the cluster take over from the source. Returns a JSON document. Waits for some seconds at most. */
+    String takeOver() throws IOException {
+        FollowPlan latest = plan;
+        List<Link> all = List.copyOf(links.values());
+        if (latest == null || !latest.isInForce() || all.isEmpty() || !isSettled()) {
+            throw new IOException("this node does not follow all primaries of the source at this moment");
+        }
+        return takeOver.run(latest, all);
+    }
+
+    /** Why this node has no links although it is the runner, or null. */
+    @Nullable String problem() {
+        SourceTopology present = topology;
+        return present == null ? obstacle : present.problem();
+    }
+
+    @Override
+    public void close() {
+        synchronized (this) {
+            closed = true;
+        }
+        thread.interrupt();
+        try {
+            thread.join();
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+        links.values().forEach(Link::leave);
+    }
+}

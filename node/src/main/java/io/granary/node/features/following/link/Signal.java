@@ -1,0 +1,23 @@
+package io.granary.node.features.following.link;
+
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/** Wakes a thread that waits for any of several events. An event that comes before the thread waits is not lost. */
+final class Signal {
+
+    private final Semaphore events = new Semaphore(0);
+
+    /** Reports an event. From any thread. */
+    void raise() {
+        if (events.availablePermits() == 0) {
+            events.release();
+        }
+    }
+
+    /** Waits for the next event, or until the time is over. */
+    void await(long timeoutMs) throws InterruptedException {
+        events.tryAcquire(timeoutMs, TimeUnit.MILLISECONDS);
+        events.drainPermits();
+    }
+}

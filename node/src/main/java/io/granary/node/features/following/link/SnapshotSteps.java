@@ -1,0 +1,158 @@
+package io.granary.node.features.following.link;
+
+import io.granary.persistence.rdb.DumpPayload;
+import io.granary.persistence.rdb.RdbEntry;
+import io.granary.persistence.rdb.RdbException;
+import io.granary.persistence.rdb.RdbReader;
+import io.granary.persistence.rdb.RdbValue;
+import io.granary.persistence.rdb.RdbVisitor;
+import io.granary.slots.SlotSet;
+import io.granary.slots.command.CollectionLimits;
+import io.granary.slots.keyspace.Encoding;
+import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.types.ValueKinds;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the keys of a snapshot to the owners of their slots, in batches. A batch has the keys of one database. The batches depend on the
+ * file alone, so a repetition gives the same steps.
+ */
+final class SnapshotSteps implements RdbVisitor, AutoCloseable {
+
+    private final Target target;
+    /** The batches depend on these slots, also when the link has lost some of them. */
+    private final SlotSet slots;
+    private final LeftOut leftOut;
+    private final ClusterFunctions functions;
+    private final Owners owners;
+    private final Progress progress;
+    private final BooleanSupplier closed;
+    private final long offset;
+    private final SnapshotBatch batch = new SnapshotBatch();
+    /** The batches up to this one were done before. */
+    private final long done;
+    private long batches;
+    private int database;
+    private volatile long keys;
+    /** The last type of a module that is neither known nor left out. */
+    private @Nullable String missingType;
+
+    /**
+     * @param from the place from which the copy continues
+     * @param slots those that the copy had at its beginning
+     */
+    SnapshotSteps(
+            Place from, Target target, SlotSet slots, LeftOut leftOut, ClusterFunctions functions, Owners owners, Progress progress,
+            BooleanSupplier closed) {
+        this.target = target;
+        this.slots = slots;
+        this.leftOut = leftOut;
+        this.functions = functions;
+        this.owners = owners;
+        this.progress = progress;
+        this.closed = closed;
+        offset = from.offset();
+        done = from.batches();
+    }
+
+    /**
+     * Sends the snapshot. Returns the place behind it.
+     *
+     * @throws CopyFailure if the snapshot cannot be read. Another one may be readable, when the operator has deleted a key
+     */
+    Place run(ReceivedSnapshot snapshot) throws IOException, CopyFailure {
+        long length = snapshot.expected() > 0 ? snapshot.expected() : RdbReader.UNKNOWN_LENGTH;
+        try (RdbReader reader = new RdbReader(snapshot.reading(), length, true, _ -> true)) {
+            reader.read(this);
+        } catch (RdbException unreadable) {
+            if (closed.getAsBoolean()) {
+                throw unreadable;
+            }
+            throw new CopyFailure(unreadable.reason() + (missingType == null ? "" : ". To copy everything else, run 'granary following --stop --discard', "
+                    + "and then 'granary follow' with --leave-out " + missingType));
+        }
+        endBatch();
+        return Place.inLog(offset, 0);
+    }
+
+    @Override
+    public void value(RdbEntry entry) throws IOException {
+        if (closed.getAsBoolean()) {
+            throw new IOException("the copy was given up");
+        }
+        if (entry.database() != database) {
+            endBatch();
+            database = entry.database();
+        }
+        keys++;
+        if (slots.contains(target.slotOf(entry.key()))) {
+            restore(entry);
+        }
+        if (batch.isFull()) {
+            endBatch();
+        }
+    }
+
+    private void restore(RdbEntry entry) throws IOException {
+        NativeBytes key = entry.key();
+        boolean used = entry.idleSeconds() != RdbEntry.NONE;
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment payload = payload(entry.value(), arena);
+            NativeBytes out = batch.request(target.slotOf(key));
+            Requests.restore(out, key.segment().asSlice(0, key.length()), payload, entry.expiryMs(), used ? 2 : 0);
+            if (used) {
+                Requests.argument(out, "IDLETIME");
+                Requests.argument(out, entry.idleSeconds());
+            }
+        }
+    }
+
+    /** The payload is not compressed, because compression takes longer than sending the bytes that it saves. */
+    private static MemorySegment payload(RdbValue value, Arena arena) throws IOException {
+        value.gather();
+        NativeBytes content = value.bytes();
+        // the form does not tell everything, for example not whether a member of a sorted set expires
+        Encoding encoding = Encoding.ofKind(ValueKinds.kindOf(
+                value.type(), value.form(), content.segment(), 0, content.length(), CollectionLimits.NONE));
+        return DumpPayload.of(value.type(), encoding, content.segment(), 0, content.length(), false, arena);
+    }
+
+    @Override
+    public boolean leavesOut(String moduleType) {
+        boolean leaves = leftOut.hasType(moduleType);
+        missingType = leaves ? null : moduleType;
+        return leaves;
+    }
+
+    private void endBatch() throws IOException {
+        if (batch.isEmpty()) {
+            return;
+        }
+        batches++;
+        if (batches > done) {
+            batch.send(database, batches, owners, progress);
+            progress.at(new Place(Place.Stage.SNAPSHOT, batches, 0, offset), owners, false);
+        } else {
+            batch.forget();
+        }
+    }
+
+    @Override
+    public void function(NativeBytes code) throws IOException {
+        functions.load(code);
+    }
+
+    /** The keys that were read. From any thread. */
+    long keys() {
+        return keys;
+    }
+
+    @Override
+    public void close() {
+        batch.close();
+    }
+}

@@ -1,0 +1,194 @@
+package io.granary.node.features.following.link;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.granary.node.features.following.FollowPlan;
+import io.granary.node.network.Login;
+import io.granary.node.network.NodeConnection;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The primary that is followed, and its replicas. If the primary fails, one of them takes its place, and continues its replication log. The
+ * runner knows them from INFO.
+ */
+final class SourceServers {
+
+    private static final int KNOWN_MAX = 32;
+    private static final int ANSWER_MS = 2000;
+    /**
+     * How long a server is remembered that is no replica any more. It may be the next primary: an operator promotes it, and then ends the former
+     * one. Later it may have become an independent copy.
+     */
+    private static final long FORGOTTEN_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final Pattern KEYS = Pattern.compile("^keys=(\\d{1,18})");
+
+    /** The address of a server as INFO writes it. */
+    record Server(String host, int port) {
+
+        /** Returns null if this is no address. Tools that copy the data have port 0. */
+        static @Nullable Server of(@Nullable String host, @Nullable String port) {
+            return host == null || host.isEmpty() || port == null || !port.matches("[1-9]\\d{0,4}") ? null : new Server(host, Integer.parseInt(port));
+        }
+
+        InetSocketAddress address() {
+            return new InetSocketAddress(host, port);
+        }
+
+        @Override
+        public String toString() {
+            return host + ":" + port;
+        }
+    }
+
+    private final FollowPlan plan;
+    private final LinkServices services;
+    /** The server that the source, or the operator, has named as the primary. It need not know the replication ID of the copy. */
+    private volatile Server named;
+    /** The present primary first. */
+    private volatile List<Server> known;
+    /** When each server was last named by the primary. */
+    @GuardedBy("this")
+    private final Map<Server, Long> seenNanos = new LinkedHashMap<>();
+
+    /** @param known the servers of an earlier runner */
+    SourceServers(FollowPlan plan, SourceShard shard, LinkServices services, List<Server> known) {
+        this.plan = plan;
+        this.services = services;
+        named = shard.servers().getFirst();
+        Set<Server> all = new LinkedHashSet<>(known);
+        all.addAll(shard.servers());
+        this.known = List.copyOf(all);
+    }
+
+    /** The source says which servers the shard has now. */
+    void told(SourceShard shard) {
+        Server primary = shard.servers().getFirst();
+        if (!primary.equals(named)) {
+            named = primary;
+            Set<Server> all = new LinkedHashSet<>(shard.servers());
+            all.addAll(known);
+            known = all.stream().limit(KNOWN_MAX).toList();
+        }
+    }
+
+    /** The last known primary. */
+    Server present() {
+        return known.getFirst();
+    }
+
+    List<Server> known() {
+        return known;
+    }
+
+    /**
+     * Finds the present primary.
+     *
+     * @param id the replication ID of the copy, which the primary has to know; null for a new copy
+     */
+    Server find(@Nullable String id) throws IOException {
+        List<String> reasons = new ArrayList<>();
+        Set<Server> asked = new LinkedHashSet<>();
+        List<Server> open = new ArrayList<>(known);
+        while (!open.isEmpty() && asked.size() < KNOWN_MAX) {
+            Server server = open.removeFirst();
+            if (!asked.add(server)) {
+                continue;
+            }
+            try {
+                Map<String, String> facts = ask(server, "replication");
+                Server primary = Server.of(facts.get("master_host"), facts.get("master_port"));
+                if (!"master".equals(facts.get("role"))) {
+                    reasons.add(server + " is a replica");
+                    if (primary != null) {
+                        open.addFirst(primary);
+                    }
+                } else if (id == null || server.equals(named) || id.equals(facts.get("master_replid")) || id.equals(facts.get("master_replid2"))) {
+                    remember(server, facts);
+                    return server;
+                }
+            } catch (IOException failure) {
+                reasons.add(server + ": " + failure.getMessage());
+            }
+        }
+        throw new IOException("no primary of the source was found (" + String.join("; ", reasons) + ")");
+    }
+
+    /** Asks the present primary for its replicas. Returns the end of its log, or -1 if it does not answer. */
+    long look() {
+        Server primary = present();
+        try {
+            Map<String, String> facts = ask(primary, "replication");
+            if ("master".equals(facts.get("role"))) {
+                remember(primary, facts);
+                return Long.parseLong(facts.getOrDefault("master_repl_offset", "-1"));
+            }
+        } catch (IOException _) {
+            // the connection that carries the log fails as well
+        }
+        return -1;
+    }
+
+    /** How many keys the present primary has in all databases, or -1 if it does not answer. */
+    long keys() {
+        try {
+            return ask(present(), "keyspace").values().stream().map(KEYS::matcher).filter(Matcher::find)
+                    .mapToLong(found -> Long.parseLong(found.group(1))).sum();
+        } catch (IOException _) {
+            return -1;
+        }
+    }
+
+    private Map<String, String> ask(Server server, String section) throws IOException {
+        try (NodeConnection connection = services.nodes().openServer(
+                server.address(), plan.tls(), new Login(plan.username(), plan.password()))) {
+            return facts(connection.order(ANSWER_MS, "INFO", section));
+        }
+    }
+
+    /** The lines {@code name:value} of INFO. */
+    static Map<String, String> facts(String info) {
+        return info.lines().filter(line -> line.indexOf(':') > 0)
+                .collect(Collectors.toMap(line -> line.substring(0, line.indexOf(':')), line -> line.substring(line.indexOf(':') + 1),
+                        (first, _) -> first));
+    }
+
+    private synchronized void remember(Server primary, Map<String, String> facts) {
+        long now = services.clock().nanos();
+        known.forEach(server -> seenNanos.putIfAbsent(server, now));
+        Set<Server> all = new LinkedHashSet<>(List.of(primary));
+        facts.forEach((name, value) -> {
+            if (name.matches("slave\\d+")) {
+                Server replica = Server.of(field(value, "ip"), field(value, "port"));
+                if (replica != null) {
+                    all.add(replica);
+                }
+            }
+        });
+        all.add(named);
+        all.forEach(server -> seenNanos.put(server, now));
+        seenNanos.values().removeIf(seen -> now - seen > FORGOTTEN_NANOS);
+        all.addAll(seenNanos.keySet());
+        known = all.stream().limit(KNOWN_MAX).toList();
+    }
+
+    /** A part of {@code ip=127.0.0.1,port=6380,state=online}. */
+    private static @Nullable String field(String value, String name) {
+        for (String part : value.split(",")) {
+            if (part.startsWith(name + "=")) {
+                return part.substring(name.length() + 1);
+            }
+        }
+        return null;
+    }
+}

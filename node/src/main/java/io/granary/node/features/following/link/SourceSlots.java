@@ -1,0 +1,288 @@
+package io.granary.node.features.following.link;
+
+import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.link.SourceServers.Server;
+import io.granary.node.network.ByteConnection;
+import io.granary.node.network.Login;
+import io.granary.resp.Frame;
+import io.granary.resp.FrameDecoder;
+import io.granary.resp.ProtocolException;
+import io.granary.resp.RequestEncoder;
+import io.granary.slots.SlotTags;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads whole slots from a primary of the source, with ordinary commands. One transaction reads the values of all keys of a slot and the
+ * end of the replication log. So the values are exactly those at this offset. For one thread.
+ */
+final class SourceSlots implements AutoCloseable {
+
+    private static final int PIECE_BYTES = 64 * 1024;
+    /** A slot may take this fraction of the heap. */
+    private static final int HEAP_PARTS_OF_SLOT = 8;
+    private static final int DEPTH_MAX = 4;
+    /** A slot with more keys is too large for one transaction. */
+    private static final int KEYS_MAX = 100_000;
+    /** So many keys are asked for before the first answer is read. */
+    private static final int KEYS_AT_ONCE = 2000;
+    private static final int VERSION_WITH_EXPIRY_TIMES = 700;
+    /** The reason if the slot has other keys than a moment ago. */
+    static final String BUSY = "clients add and delete keys";
+    private static final byte[] DUMP = bytes("DUMP");
+    private static final SlotTags TAGS = new SlotTags();
+
+    private final ByteConnection connection;
+    private final FrameDecoder decoder = new FrameDecoder((int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_SLOT), DEPTH_MAX);
+    private final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
+    private final byte[] lifetime;
+    private final boolean hasExpiryTimes;
+    private final List<Integer> databases;
+    private String reason = "";
+
+    /**
+     * All keys of a slot.
+     *
+     * @param id the replication ID of the source
+     * @param offset the end of its log
+     */
+    record Content(String id, long offset, List<Value> values) {}
+
+    /**
+     * A key and its value.
+     *
+     * @param payload as DUMP returns it
+     * @param expiryMs since 1970, or -1
+     */
+    record Value(int database, byte[] key, byte[] payload, long expiryMs) {}
+
+    /** The names of the keys in one database. */
+    private record Names(int database, List<byte[]> keys) {
+
+        boolean equal(Frame other) {
+            HashSet<ByteBuffer> mine = new HashSet<>();
+            keys.forEach(key -> mine.add(ByteBuffer.wrap(key)));
+            HashSet<ByteBuffer> others = new HashSet<>();
+            other.items().forEach(key -> others.add(ByteBuffer.wrap(bytes(key))));
+            return mine.equals(others);
+        }
+    }
+
+    /** A slot does not fit into one transaction. */
+    static final class TooLarge extends IOException {
+
+        private static final long serialVersionUID = 1L;
+
+        TooLarge(String text) {
+            super(text);
+        }
+    }
+
+    /** A question for all keys of a slot. */
+    static final class Question {
+
+        private final int slot;
+        private final List<Names> names;
+
+        private Question(int slot, List<Names> names) {
+            this.slot = slot;
+            this.names = names;
+        }
+
+        int slot() {
+            return slot;
+        }
+
+        private int keys() {
+            return names.stream().mapToInt(each -> each.keys().size()).sum();
+        }
+    }
+
+    SourceSlots(Server server, FollowPlan plan, LinkServices services) throws IOException {
+        connection = services.nodes().openBytes(server.address(), plan.tls());
+        try {
+            Login login = new Login(plan.username(), plan.password());
+            if (!login.isEmpty()) {
+                connection.send(login.request());
+                next();
+            }
+            connection.send(RequestEncoder.encode("INFO", "server"));
+            hasExpiryTimes = SourceWrites.version(SourceServers.facts(next().text()).get("redis_version")) >= VERSION_WITH_EXPIRY_TIMES;
+            lifetime = bytes(hasExpiryTimes ? "PEXPIRETIME" : "PTTL");
+            connection.send(RequestEncoder.encode("INFO", "keyspace"));
+            databases = databases(next());
+        } catch (IOException failure) {
+            connection.close();
+            throw failure;
+        }
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private static byte[] bytes(Frame frame) {
+        return frame instanceof Frame.Bulk bulk ? bulk.bytes() : bytes(frame.text());
+    }
+
+    /** The databases with keys, and the first one. */
+    private static List<Integer> databases(Frame keyspace) {
+        List<Integer> databases = new ArrayList<>(List.of(0));
+        SourceServers.facts(keyspace.text()).keySet().stream().filter(name -> name.matches("db[1-9]\\d{0,6}"))
+                .forEach(name -> databases.add(Integer.parseInt(name.substring(2))));
+        return databases;
+    }
+
+    private Frame next() throws IOException {
+        try {
+            Frame frame = decoder.next();
+            while (frame == null) {
+                connection.read(piece.clear());
+                decoder.feed(piece.flip());
+                frame = decoder.next();
+            }
+            return frame;
+        } catch (ProtocolException malformed) {
+            throw new TooLarge("the values of a slot are too long: " + malformed.getMessage());
+        }
+    }
+
+    /**
+     * Asks for all keys of some slots. If they have many keys, this asks only for the first of these slots. The answers come in the order of the
+     * questions: see {@link #answer}.
+     */
+    List<Question> ask(List<Integer> slots) throws IOException {
+        ByteArrayOutputStream names = new ByteArrayOutputStream();
+        for (int slot : slots) {
+            for (int database : databases) {
+                select(database, names);
+                names.writeBytes(namesOf(slot));
+            }
+        }
+        connection.send(names.toByteArray());
+        List<Question> questions = new ArrayList<>();
+        for (int slot : slots) {
+            List<Names> found = new ArrayList<>();
+            for (int database : databases) {
+                requireSelected();
+                found.add(new Names(database, require(next()).items().stream().map(SourceSlots::bytes).toList()));
+            }
+            Question question = new Question(slot, found);
+            if (question.keys() > KEYS_MAX) {
+                throw new TooLarge("slot " + slot + " has more than " + KEYS_MAX + " keys");
+            }
+            questions.add(question);
+        }
+        int keys = 0;
+        for (int i = 0; i < questions.size(); i++) {
+            keys += questions.get(i).keys();
+            if (i > 0 && keys > KEYS_AT_ONCE) {
+                return questions.subList(0, i);
+            }
+            connection.send(values(questions.get(i)));
+        }
+        return questions;
+    }
+
+    private static byte[] namesOf(int slot) {
+        return RequestEncoder.encode("CLUSTER", "GETKEYSINSLOT", Integer.toString(slot), Integer.toString(KEYS_MAX + 1));
+    }
+
+    /** A cluster with one database may not allow SELECT. */
+    private void select(int database, ByteArrayOutputStream out) {
+        if (databases.size() > 1) {
+            out.writeBytes(RequestEncoder.encode("SELECT", Integer.toString(database)));
+        }
+    }
+
+    private void requireSelected() throws IOException {
+        if (databases.size() > 1) {
+            require(next());
+        }
+    }
+
+    private static Frame require(Frame answer) throws IOException {
+        if (answer.isError()) {
+            throw new IOException(answer.text());
+        }
+        return answer;
+    }
+
+    private byte[] values(Question question) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        out.writeBytes(RequestEncoder.encode("MULTI"));
+        // fails if the server does not own the slot, or if the slot is moving
+        out.writeBytes(RequestEncoder.encode("EXISTS", "{" + TAGS.of(question.slot) + "}"));
+        for (Names names : question.names) {
+            select(names.database(), out);
+            out.writeBytes(namesOf(question.slot));
+            for (byte[] key : names.keys()) {
+                out.writeBytes(RequestEncoder.encode(DUMP, key));
+                out.writeBytes(RequestEncoder.encode(lifetime, key));
+            }
+        }
+        for (String request : List.of("keyspace", "replication")) {
+            out.writeBytes(RequestEncoder.encode("INFO", request));
+        }
+        out.writeBytes(RequestEncoder.encode("TIME"));
+        out.writeBytes(RequestEncoder.encode("EXEC"));
+        return out.toByteArray();
+    }
+
+    /** Reads the answer to a question. Returns null if the slot has moved or is moving, or if it has other keys than a moment ago. */
+    @Nullable Content answer(Question question) throws IOException {
+        int requests = 5 + question.names.stream().mapToInt(names -> 2 * names.keys().size() + (databases.size() > 1 ? 2 : 1)).sum();
+        for (int i = 0; i < requests; i++) {
+            Frame queued = next();
+            if (queued.isError()) {
+                reason = queued.text();
+            }
+        }
+        Frame results = next();
+        if (results.isError()) {
+            return null;
+        }
+        List<Frame> items = results.items();
+        Map<String, String> replication = SourceServers.facts(items.get(items.size() - 2).text());
+        if (!databases(items.get(items.size() - 3)).equals(databases) || !"master".equals(replication.get("role"))) {
+            throw new IOException("the source has changed");
+        }
+        List<Frame> time = items.getLast().items();
+        long nowMs = Long.parseLong(time.get(0).text()) * 1000 + Long.parseLong(time.get(1).text()) / 1000;
+        List<Value> values = new ArrayList<>();
+        int at = 1;
+        for (Names names : question.names) {
+            at += databases.size() > 1 ? 1 : 0;
+            if (!names.equal(items.get(at++))) {
+                reason = BUSY;
+                return null;
+            }
+            for (byte[] key : names.keys()) {
+                Frame payload = items.get(at++);
+                long lifetimeMs = Long.parseLong(items.get(at++).text());
+                if (payload instanceof Frame.Bulk bulk) {
+                    values.add(new Value(names.database(), key, bulk.bytes(), lifetimeMs < 0 || hasExpiryTimes ? lifetimeMs : nowMs + lifetimeMs));
+                }
+            }
+        }
+        return new Content(
+                String.valueOf(replication.get("master_replid")), Long.parseLong(String.valueOf(replication.get("master_repl_offset"))), values);
+    }
+
+    /** Why a slot could not be read at last. */
+    String reason() {
+        return reason;
+    }
+
+    @Override
+    public void close() {
+        connection.close();
+    }
+}

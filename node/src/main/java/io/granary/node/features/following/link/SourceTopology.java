@@ -1,0 +1,198 @@
+package io.granary.node.features.following.link;
+
+import io.granary.gossip.ClusterView;
+import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.link.SourceServers.Server;
+import io.granary.node.network.Login;
+import io.granary.node.network.NodeConnection;
+import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Which primaries the source has, and which slots each of them owns. The source is asked once a second. */
+final class SourceTopology {
+
+    private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final int ANSWER_MS = 2000;
+    private static final int KNOWN_MAX = 1000;
+    /** The position of the first slot in a line of CLUSTER NODES. */
+    private static final int FIRST_SLOT = 8;
+    private static final String UNKNOWN = ".*\\b(noaddr|handshake)\\b.*";
+    private static final String FAILED = ".*\\b(fail|noaddr|handshake)\\b(?!\\?).*";
+
+    private final FollowPlan plan;
+    private final LinkServices services;
+    private final Set<Server> known = new LinkedHashSet<>();
+    private long askedNanos;
+    private boolean asking;
+    private List<SourceShard> latest = List.of();
+    private @Nullable String problem;
+
+    /** @param earlier the servers that an earlier runner knew */
+    SourceTopology(FollowPlan plan, LinkServices services, List<Server> earlier) {
+        this.plan = plan;
+        this.services = services;
+        known.add(new Server(plan.host(), plan.port()));
+        known.addAll(earlier);
+        askedNanos = services.clock().nanos() - PERIOD_NANOS;
+    }
+
+    /** The shards to follow; empty if they are not known yet. Asks the source again if it is time for that. */
+    synchronized List<SourceShard> shards() {
+        long now = services.clock().nanos();
+        if (!asking && now - askedNanos >= PERIOD_NANOS) {
+            asking = true;
+            askedNanos = now;
+            Thread.ofVirtual().name("follow-topology").start(this::ask);
+        }
+        return latest;
+    }
+
+    /** Adds servers that may be asked. */
+    synchronized void learn(List<Server> servers) {
+        known.addAll(servers);
+        while (known.size() > KNOWN_MAX) {
+            known.remove(known.iterator().next());
+        }
+    }
+
+    /**
+     * Sets the servers of a source without cluster mode. A former replica may have become an independent copy, so the others are forgotten.
+     */
+    synchronized void only(List<Server> servers) {
+        known.clear();
+        known.add(new Server(plan.host(), plan.port()));
+        known.addAll(servers);
+    }
+
+    /** All servers that may be asked. */
+    synchronized List<Server> known() {
+        return List.copyOf(known);
+    }
+
+    /** Why the shards are not known, or null. */
+    synchronized @Nullable String problem() {
+        return problem;
+    }
+
+    private void ask() {
+        List<SourceShard> found = List.of();
+        String reason = null;
+        List<Server> servers;
+        synchronized (this) {
+            servers = List.copyOf(known);
+        }
+        for (Server server : servers) {
+            try {
+                found = ask(server);
+                reason = null;
+                break;
+            } catch (IOException failure) {
+                reason = server + ": " + failure.getMessage();
+            }
+        }
+        synchronized (this) {
+            asking = false;
+            problem = reason;
+            if (!found.isEmpty()) {
+                latest = found;
+                found.forEach(shard -> learn(shard.servers()));
+            }
+        }
+    }
+
+    private List<SourceShard> ask(Server server) throws IOException {
+        try (NodeConnection connection = services.nodes().openServer(
+                server.address(), plan.tls(), new Login(plan.username(), plan.password()))) {
+            if (!connection.order(ANSWER_MS, "INFO", "cluster").contains("cluster_enabled:1")) {
+                // this may be a replica: the link finds the primary
+                return List.of(SourceShard.only(known()));
+            }
+            List<SourceShard> shards = parse(connection.order(ANSWER_MS, "CLUSTER", "NODES"), server);
+            requireOther(shards, server);
+            return shards;
+        }
+    }
+
+    /** A cluster that followed itself would delete its keys. */
+    private void requireOther(List<SourceShard> shards, Server server) throws IOException {
+        ClusterView view = services.view().get();
+        if (view.nodes().stream().anyMatch(node -> shards.stream().anyMatch(shard -> shard.id().equals(node.id().hex())))) {
+            throw new IOException(server + " is a node of this cluster, which cannot follow itself");
+        }
+    }
+
+    /**
+     * Reads the answer to CLUSTER NODES.
+     *
+     * @param asked the server that has answered. It may not know its own host
+     */
+    static List<SourceShard> parse(String nodes, Server asked) throws IOException {
+        Map<String, List<Server>> servers = new HashMap<>();
+        Map<String, SlotSet> owners = new HashMap<>();
+        for (boolean primaries : new boolean[] {true, false}) {
+            for (String line : nodes.lines().toList()) {
+                String[] words = line.split(" ");
+                if (words.length < FIRST_SLOT) {
+                    throw new IOException("the answer to CLUSTER NODES has the line '" + line + "'");
+                }
+                boolean primary = words[2].contains("master");
+                Server server = server(words[1], asked);
+                // a primary that has failed owns its slots until a replica takes over
+                if (primary == primaries && server != null && !words[2].matches(primary ? UNKNOWN : FAILED)) {
+                    servers.computeIfAbsent(primary ? words[0] : words[3], _ -> new ArrayList<>()).add(server);
+                    if (primary) {
+                        owners.put(words[0], slots(words));
+                    }
+                }
+            }
+        }
+        return owners.entrySet().stream().filter(owner -> !owner.getValue().isEmpty())
+                .map(owner -> new SourceShard(owner.getKey(), owner.getValue(), List.copyOf(servers.getOrDefault(owner.getKey(), List.of())))).toList();
+    }
+
+    /** The slots of the server that has answered CLUSTER NODES. Fails if some of them are moving key by key. */
+    static SlotSet own(String nodes) throws IOException {
+        for (String line : nodes.lines().toList()) {
+            String[] words = line.split(" ");
+            if (words.length >= FIRST_SLOT && words[2].contains("myself")) {
+                if (line.contains("[")) {
+                    throw new IOException("slots of " + words[1].split("@")[0] + " are moving: " + line.substring(line.indexOf('[')));
+                }
+                return slots(words);
+            }
+        }
+        throw new IOException("the answer to CLUSTER NODES does not name the server itself");
+    }
+
+    /** Reads {@code 127.0.0.1:7001@17001,host}. */
+    private static @Nullable Server server(String address, Server asked) {
+        String endpoint = address.split("[@,]")[0];
+        int colon = endpoint.lastIndexOf(':');
+        return colon < 0 ? null : Server.of(colon == 0 ? asked.host() : endpoint.substring(0, colon), endpoint.substring(colon + 1));
+    }
+
+    private static SlotSet slots(String[] words) throws IOException {
+        BitSet slots = new BitSet();
+        for (int i = FIRST_SLOT; i < words.length; i++) {
+            if (words[i].startsWith("[")) {
+                continue;
+            }
+            String[] ends = words[i].split("-");
+            if (!words[i].matches("\\d{1,5}(-\\d{1,5})?") || Integer.parseInt(ends[ends.length - 1]) >= Slot.COUNT) {
+                throw new IOException("the answer to CLUSTER NODES has the slots '" + words[i] + "'");
+            }
+            slots.set(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1]) + 1);
+        }
+        return SlotSet.of(slots);
+    }
+}

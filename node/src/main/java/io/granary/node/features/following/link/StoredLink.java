@@ -1,0 +1,119 @@
+package io.granary.node.features.following.link;
+
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.features.following.ReservedNames;
+import io.granary.node.features.following.link.SourceServers.Server;
+import io.granary.resp.Frame;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How far a link has come, in a key of the cluster. The owner of this key's slot is the runner. So after a failover or a move of the slot,
+ * the next runner knows where to continue. For one thread.
+ */
+final class StoredLink implements AutoCloseable {
+
+    private static final List<String> FIELDS = List.of("term", "id", "offset", "database", "servers", "slots", "last");
+    private static final Pattern SHARD = Pattern.compile("(" + SourceShard.PREFIX + "[0-9a-f-]+)term");
+
+    /**
+     * The state of a link.
+     *
+     * @param term the number of the copy
+     * @param id the replication ID of the source; empty as long as the snapshot is not copied
+     * @param offset the offset of the source up to which everything was applied
+     * @param database the database that the source had selected there
+     * @param servers the primary and the replicas of the source
+     * @param slots the numbers of the copies of the slots, as {@link SlotTerms} writes them
+     * @param last the last step of each owner, as {@link LastSteps} writes them
+     */
+    record State(long term, String id, long offset, int database, List<Server> servers, String slots, String last) {
+
+        /** A state without slots. */
+        State(long term, String id, long offset, int database, List<Server> servers) {
+            this(term, id, offset, database, servers, "", "");
+        }
+
+        boolean isContinuable() {
+            return !id.isEmpty();
+        }
+    }
+
+    private final BackgroundCommands commands;
+    private final int slot;
+    private final byte[] key;
+    /** The fields of this link. All links have the same key. */
+    private final byte[][] fields;
+
+    /** @param name the name of the link */
+    StoredLink(BackgroundCommands commands, int slot, String name) {
+        this.commands = commands;
+        this.slot = slot;
+        key = ReservedNames.link(slot);
+        fields = FIELDS.stream().map(field -> bytes(name + field)).toArray(byte[][]::new);
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** The stored state; null if the link has not begun. */
+    @Nullable State read() throws IOException {
+        Frame found = run(bytes("HMGET"), key, fields[0], fields[1], fields[2], fields[3], fields[4], fields[5], fields[6]);
+        List<Frame> values = found.items();
+        if (values.stream().anyMatch(Frame.Null.class::isInstance)) {
+            return null;
+        }
+        return new State(
+                Long.parseLong(values.get(0).text()), values.get(1).text(), Long.parseLong(values.get(2).text()),
+                Integer.parseInt(values.get(3).text()), servers(values.get(4).text()), values.get(5).text(), values.get(6).text());
+    }
+
+    /** The names of the links to shards of a cluster that have a state. */
+    List<String> shards() throws IOException {
+        return run(bytes("HKEYS"), key).items().stream().map(Frame::text).map(SHARD::matcher).filter(Matcher::matches)
+                .map(found -> found.group(1)).toList();
+    }
+
+    private static List<Server> servers(String text) {
+        List<Server> servers = new ArrayList<>();
+        for (String each : text.split(" ")) {
+            int colon = each.lastIndexOf(':');
+            Server server = colon < 0 ? null : Server.of(each.substring(0, colon), each.substring(colon + 1));
+            if (server != null) {
+                servers.add(server);
+            }
+        }
+        return servers;
+    }
+
+    void write(State state) throws IOException {
+        run(bytes("HSET"), key, fields[0], bytes(Long.toString(state.term())), fields[1], bytes(state.id()),
+                fields[2], bytes(Long.toString(state.offset())), fields[3], bytes(Integer.toString(state.database())),
+                fields[4], bytes(String.join(" ", state.servers().stream().map(Server::toString).toList())), fields[5], bytes(state.slots()),
+                fields[6], bytes(state.last()));
+    }
+
+    /** Runs a command on the key. Fails if this node does not own the slot at this moment. */
+    private Frame run(byte[]... command) throws IOException {
+        Frame[] reply = new Frame[1];
+        boolean ran = commands.inSlot(slot, () -> reply[0] = commands.run(command));
+        if (!ran) {
+            throw new IOException("this node may not change slot " + slot + " at the moment");
+        }
+        if (reply[0].isError()) {
+            throw new IOException(reply[0].text());
+        }
+        return reply[0];
+    }
+
+    @Override
+    public void close() {
+        commands.close();
+    }
+}

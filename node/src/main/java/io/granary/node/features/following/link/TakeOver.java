@@ -1,0 +1,382 @@
+package io.granary.node.features.following.link;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeView;
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.link.SourceServers.Server;
+import io.granary.node.features.following.link.StoredLink.State;
+import io.granary.node.network.NodeConnection;
+import io.granary.slots.SlotSet;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves the writes of clients from the source to the cluster that follows it:
+ *
+ * <pre>
+ * 1. the source lets all writes wait, for a limited time
+ * 2. the cluster gets the changes up to the last write
+ * 3. the source refuses writes
+ * 4. the runner stores its decision in the cluster
+ * 5. the cluster accepts writes
+ * </pre>
+ *
+ * <p>WHY NO WRITE IS LOST OR REFUSED FOR LONG. At no time do both sides accept writes, because 3 comes before 5. The runner may fail in
+ * between. Then the next runner looks for the decision before it follows the source. If there is one, it does step 5. If there is none, it lets
+ * the source accept writes again. Step 4 ends only when this node is surely the owner of the slot and its replicas have the decision. So the
+ * runners cannot disagree. Once the runner has begun step 4, it never goes back.
+ *
+ * <p>The runner may also fail during step 5, when only some nodes accept writes. So the decision stays until all nodes know that the cluster has
+ * taken over ({@code MarkerUpkeep}). A replica that had no connection in step 4 does not have it, so the next runner also asks the other nodes.
+ *
+ * <p>If the source does not allow step 3, step 4 has to begin before the pause ends.
+ */
+final class TakeOver {
+
+    private static final int PAUSE_MS = 10_000;
+    /** How long the cluster may take for the last changes. The rest of the pause is for the other steps. */
+    private static final int LAST_CHANGES_MS = 7000;
+    /** The same for servers that answer nothing during a pause, and cannot end it. */
+    private static final int FULL_PAUSE_MS = 2500;
+    private static final int LAST_CHANGES_IN_FULL_PAUSE_MS = 1500;
+    private static final long POLL_NANOS = 500_000;
+    private static final long REPLICAS_MS = 100;
+    private static final String DECISION = "-end";
+    private static final int ANSWER_MS = 2000;
+    private static final String TAKEN = "another take-over has begun";
+    /** The answer of a node that knows of no source. */
+    private static final Pattern ENDED = Pattern.compile("\"phase\":\"(ended|none)\"");
+
+    private final LinkServices services;
+    private final Supplier<@Nullable FollowPlan> inForce;
+    private final Runnable end;
+    private final BooleanSupplier closed;
+    private final ReentrantLock turn = new ReentrantLock();
+    /** The plan whose sources accept writes, as far as a take-over is concerned. */
+    private volatile @Nullable FollowPlan clean;
+
+    /** A link and its source. */
+    private static final class Side {
+
+        private final Link link;
+        private final SourceWrites source;
+        private volatile long offset;
+
+        Side(Link link, SourceWrites source) {
+            this.link = link;
+            this.source = source;
+        }
+
+        boolean hasAll() {
+            return link.hasReached(offset);
+        }
+    }
+
+    /** A step at one side. */
+    private interface Step {
+        void take(Side side) throws IOException;
+    }
+
+    /**
+     * Creates the take-over.
+     *
+     * @param inForce the plan that this node follows now, or null
+     * @param end lets all nodes accept writes
+     * @param closed whether this node stops
+     */
+    TakeOver(LinkServices services, Supplier<@Nullable FollowPlan> inForce, Runnable end, BooleanSupplier closed) {
+        this.services = services;
+        this.inForce = inForce;
+        this.end = end;
+        this.closed = closed;
+    }
+
+    /** Does all steps, and describes the result as JSON. If it fails, the source accepts writes, or will do so soon. */
+    String run(FollowPlan plan, List<Link> links) throws IOException {
+        takeTurn();
+        List<Side> sides = new ArrayList<>();
+        links.forEach(link -> link.keepSlots(true));
+        try {
+            if (isDecided(plan)) {
+                throw new IOException(TAKEN);
+            }
+            boolean refusable = true;
+            boolean full = false;
+            for (Link link : links) {
+                Side side = new Side(link, new SourceWrites(link.servers().getFirst(), plan, services));
+                sides.add(side);
+                refusable &= side.source.mayRefuse();
+                full |= !side.source.pausesOnlyWrites();
+            }
+            return run(plan, sides, refusable, full);
+        } finally {
+            sides.forEach(side -> side.source.close());
+            links.forEach(link -> link.keepSlots(false));
+            turn.unlock();
+        }
+    }
+
+    /** Waits a moment, because {@link #settle} has the turn now and then. */
+    private void takeTurn() throws IOException {
+        try {
+            if (!turn.tryLock(ANSWER_MS, TimeUnit.MILLISECONDS)) {
+                throw new IOException(TAKEN);
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", interrupted);
+        }
+    }
+
+    private String run(FollowPlan plan, List<Side> sides, boolean refusable, boolean full) throws IOException {
+        long begun = services.clock().nanos();
+        clean = null;
+        try {
+            atEach(sides, side -> side.offset = side.source.pause(full ? FULL_PAUSE_MS : PAUSE_MS));
+            requireSlots(sides);
+            long late = begun + TimeUnit.MILLISECONDS.toNanos(full ? LAST_CHANGES_IN_FULL_PAUSE_MS : LAST_CHANGES_MS);
+            awaitAll(sides, late);
+            if (refusable && !full) {
+                atEach(sides, side -> side.offset = side.source.refuse());
+                requireSlots(sides);
+                awaitAll(sides, late);
+            }
+            decide(plan);
+        } catch (IOException | RuntimeException failure) {
+            undo(plan, sides);
+            throw failure;
+        }
+        complete(plan);
+        long tookMs = TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - begun);
+        if (refusable) {
+            resume(sides);
+        }
+        return new Json()
+                .put("waitedMs", full ? Math.max(FULL_PAUSE_MS, tookMs) : tookMs)
+                .put("sourceRefusesWrites", refusable)
+                .put("commandsToGoBack", sides.stream().map(side -> new Json()
+                        .put("source", side.source.server().toString()).put("command", side.source.commandToAccept()).toString()).toList())
+                .toString();
+    }
+
+    /** Takes a step at all sides at the same time. */
+    private static void atEach(List<Side> sides, Step step) throws IOException {
+        List<FutureTask<@Nullable Void>> tasks = sides.stream().map(side -> new FutureTask<@Nullable Void>(() -> {
+            step.take(side);
+            return null;
+        })).toList();
+        tasks.forEach(Thread::startVirtualThread);
+        IOException failure = null;
+        for (FutureTask<@Nullable Void> task : tasks) {
+            try {
+                result(task);
+            } catch (IOException reason) {
+                failure = reason;
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    private static <T extends @Nullable Object> T result(FutureTask<T> task) throws IOException {
+        try {
+            return task.get();
+        } catch (ExecutionException failed) {
+            Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
+            throw new IOException(String.valueOf(cause.getMessage()), cause);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", interrupted);
+        }
+    }
+
+    /** Checks that the cluster has each slot from the primary that owns it. While writes wait, a slot can still move, but its keys stay the same. */
+    private static void requireSlots(List<Side> sides) throws IOException {
+        SlotSet all = SlotSet.EMPTY;
+        for (Side side : sides) {
+            SlotSet slots = side.source.slots();
+            if (slots == null) {
+                return;
+            }
+            if (!side.link.has(slots)) {
+                throw new IOException("slots of " + side.source.server() + " have moved a moment ago; try again");
+            }
+            all = all.plus(slots);
+        }
+        if (!all.equals(SlotSet.ALL)) {
+            throw new IOException("the source has slots without an owner, or they are moving");
+        }
+    }
+
+    private void awaitAll(List<Side> sides, long lateNanos) throws IOException {
+        for (Side side : sides) {
+            while (!side.hasAll()) {
+                if (closed.getAsBoolean() || services.clock().nanos() - lateNanos >= 0) {
+                    throw new IOException("the last changes of " + side.source.server() + " did not arrive in time");
+                }
+                LockSupport.parkNanos(POLL_NANOS);
+            }
+        }
+    }
+
+    private void undo(FollowPlan plan, List<Side> sides) {
+        if (closed.getAsBoolean() || !services.view().get().isMine(Target.home(plan.standaloneServer()))) {
+            // the next runner does so, and may already have begun another take-over
+            return;
+        }
+        try {
+            atEach(sides, side -> {
+                side.source.accept();
+                side.source.resume();
+            });
+            clean = plan;
+        } catch (IOException _) {
+            // the pause ends by itself, and the next look tries the rest again
+        }
+    }
+
+    private static void resume(List<Side> sides) {
+        try {
+            atEach(sides, side -> side.source.resume());
+        } catch (IOException _) {
+            // the pause ends by itself
+        }
+    }
+
+    // ---- the decision
+
+    private StoredLink decision(BackgroundCommands commands, FollowPlan plan) {
+        return new StoredLink(commands, Target.home(plan.standaloneServer()), DECISION);
+    }
+
+    private void decide(FollowPlan plan) throws IOException {
+        try (StoredLink stored = decision(services.commands().get(), plan)) {
+            stored.write(new State(plan.firstTerm(), "", 0, 0, List.of()));
+        }
+    }
+
+    /** Lets the cluster accept writes. The decision is stored. */
+    private void complete(FollowPlan plan) throws IOException {
+        awaitDecision(plan);
+        end.run();
+    }
+
+    /** Waits until every later owner of the slot will know the decision. */
+    private void awaitDecision(FollowPlan plan) throws IOException {
+        int home = Target.home(plan.standaloneServer());
+        try (BackgroundCommands commands = services.commands().get()) {
+            while (true) {
+                boolean safe = commands.holdsLease() && services.acknowledgements().awaitAll(REPLICAS_MS);
+                // looked at last, because a node that stops has no replicas any more for which it would wait
+                if (closed.getAsBoolean() || !services.view().get().isMine(home)) {
+                    throw new IOException("this node has failed; another one completes the take-over or undoes it");
+                }
+                if (safe) {
+                    return;
+                }
+                LockSupport.parkNanos(POLL_NANOS);
+            }
+        }
+    }
+
+    // ---- after a failure
+
+    /**
+     * Why this node must not follow the source, although it has just become the runner; null if it may. If an earlier runner has decided to
+     * take over, this node completes that.
+     */
+    @Nullable String obstacle(FollowPlan plan) throws IOException {
+        clean = null;
+        if (isDecided(plan)) {
+            beginToSettle(plan, List.of());
+            return "the cluster is taking over";
+        }
+        ClusterView view = services.view().get();
+        List<FutureTask<@Nullable String>> answers = view.nodes().stream().filter(node -> node.linked() && !node.id().equals(view.myself().id()))
+                .map(node -> new FutureTask<@Nullable String>(() -> obstacle(node))).toList();
+        answers.forEach(Thread::startVirtualThread);
+        String obstacle = null;
+        for (FutureTask<@Nullable String> answer : answers) {
+            String found = result(answer);
+            obstacle = found == null ? obstacle : found;
+        }
+        return obstacle;
+    }
+
+    /** Another node may follow nothing any more. This one will learn it soon. */
+    private @Nullable String obstacle(NodeView node) {
+        try (NodeConnection connection = services.nodes().open(node)) {
+            boolean ended = ENDED.matcher(connection.order(ANSWER_MS, "CLUSTER", "FOLLOW", "STATUS", "HERE")).find();
+            return ended ? "the nodes do not agree yet whether they follow a server: " + node.address() + " follows none" : null;
+        } catch (IOException _) {
+            // clients cannot write there either
+            return null;
+        }
+    }
+
+    /** Completes or undoes what another runner has begun. Called once a second by the runner. */
+    void look(FollowPlan plan, List<Server> sources) {
+        if (!plan.equals(clean) && !sources.isEmpty()) {
+            beginToSettle(plan, sources);
+        }
+    }
+
+    private void beginToSettle(FollowPlan plan, List<Server> sources) {
+        if (!turn.isLocked()) {
+            Thread.ofVirtual().name("follow-end").start(() -> settle(plan, sources));
+        }
+    }
+
+    private void settle(FollowPlan plan, List<Server> sources) {
+        if (!turn.tryLock()) {
+            return;
+        }
+        try {
+            if (isDecided(plan)) {
+                complete(plan);
+                return;
+            }
+            for (Server server : sources) {
+                accept(server, plan);
+            }
+            clean = plan;
+        } catch (IOException reason) {
+            services.log().debug("The source may still refuse writes: " + reason.getMessage());
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private void accept(Server server, FollowPlan plan) throws IOException {
+        try (SourceWrites source = new SourceWrites(server, plan, services)) {
+            source.accept();
+        } catch (NodeConnection.Refusal _) {
+            // a user who may not change settings has not done so
+        }
+    }
+
+    /** Fails if this node is not the runner of the plan any more. It must then leave the source alone, which may have to refuse writes. */
+    private boolean isDecided(FollowPlan plan) throws IOException {
+        try (StoredLink stored = decision(services.commands().get(), plan)) {
+            State found = stored.read();
+            // looked at second, because the decision is deleted when the plan has ended
+            if (!plan.equals(inForce.get())) {
+                throw new IOException("this node no longer follows the source");
+            }
+            return found != null && found.term() == plan.firstTerm();
+        }
+    }
+}

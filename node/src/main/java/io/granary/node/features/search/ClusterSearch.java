@@ -1,0 +1,271 @@
+package io.granary.node.features.search;
+
+import io.granary.node.client.ClientSession;
+import io.granary.node.dispatch.ClusterIndexes;
+import io.granary.node.dispatch.InternalRequests;
+import io.granary.node.system.Clock;
+import io.granary.resp.Frame;
+import io.granary.resp.ReplyWriter;
+import io.granary.resp.Request;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.keyspace.HeapShare;
+import io.granary.slots.search.ClusterStatistics;
+import io.granary.slots.search.InfoCommand;
+import io.granary.slots.search.MergedAggregations;
+import io.granary.slots.search.MergedHybrid;
+import io.granary.slots.search.MergedSearch;
+import io.granary.slots.search.MergedSpellCheck;
+import io.granary.slots.search.NodeSearch;
+import io.granary.slots.search.ProfileCommand;
+import io.granary.slots.search.SynonymCommands;
+import io.granary.slots.search.rows.RowMemory;
+import io.granary.slots.search.schema.Definition;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers clients whose request concerns an index over all slots. For each request, a virtual thread asks the {@link Shards} and merges what they
+ * have found, so no event loop waits.
+ */
+final class ClusterSearch implements ClusterIndexes {
+
+    private static final long PATIENCE_MS = 15_000;
+
+    /** The argument with the name of the index, or with an alias. */
+    private static final Map<String, Integer> NAMES = Map.ofEntries(
+            Map.entry("ft.search", 1), Map.entry("ft.aggregate", 1), Map.entry("ft.hybrid", 1), Map.entry("ft.info", 1),
+            Map.entry("ft.profile", 1), Map.entry("ft.spellcheck", 1), Map.entry("ft.synupdate", 1), Map.entry("ft.syndump", 1),
+            Map.entry("ft.explain", 1), Map.entry("ft.explaincli", 1), Map.entry("ft.tagvals", 1), Map.entry("ft.alter", 1),
+            Map.entry("ft.dropindex", 1), Map.entry("ft.aliasdel", 1), Map.entry("ft.aliasadd", 2), Map.entry("ft.aliasupdate", 2));
+
+    private static final String UNKNOWN_TO_DROP = "Unknown Index name";
+    private static final String UNKNOWN = "Unknown index name";
+    private static final String UNKNOWN_OR_ALIAS = "Unknown index name (or name is an alias itself)";
+
+    /** What commands reply if there is no such index. */
+    private static final Map<String, String> REFUSALS = Map.ofEntries(
+            Map.entry("ft.dropindex", UNKNOWN_TO_DROP), Map.entry("ft.tagvals", UNKNOWN_TO_DROP), Map.entry("ft.spellcheck", UNKNOWN_TO_DROP),
+            Map.entry("ft.info", UNKNOWN), Map.entry("ft.alter", UNKNOWN), Map.entry("ft.synupdate", UNKNOWN), Map.entry("ft.syndump", UNKNOWN),
+            Map.entry("ft.aliasadd", UNKNOWN_OR_ALIAS), Map.entry("ft.aliasupdate", UNKNOWN_OR_ALIAS),
+            Map.entry("ft.aliasdel", "Alias does not exist"));
+
+    private final Definitions definitions;
+    private final Dictionaries dictionaries;
+    private final Shards shards;
+    private final LaterReplies replies;
+    private final ClusterCursors cursors;
+    private final MergedAggregations aggregations;
+    private final KnownStatistics statistics;
+    private final HeapShare share;
+    private final Clock clock;
+    /** Makes a generator for one request, which runs on a thread of its own. */
+    private final Supplier<SplittableRandom> random;
+
+    ClusterSearch(
+            Definitions definitions, Dictionaries dictionaries, Shards shards, LaterReplies replies, MergedAggregations aggregations,
+            ClusterCursors cursors, HeapShare share, Clock clock, Supplier<SplittableRandom> random) {
+        this.cursors = cursors;
+        this.share = share;
+        this.definitions = definitions;
+        this.dictionaries = dictionaries;
+        this.shards = shards;
+        this.replies = replies;
+        this.aggregations = aggregations;
+        this.clock = clock;
+        statistics = new KnownStatistics(clock);
+        this.random = random;
+    }
+
+    static String text(Request request, int argument) {
+        return new String(request.toBytes(argument), StandardCharsets.ISO_8859_1);
+    }
+
+    @Override
+    public boolean concern(Command<?> command, Request request) {
+        String name = command.fullName();
+        if (name.equals("ft._list")) {
+            return true;
+        }
+        if (name.equals("ft.create")) {
+            return request.count() > 2 && !Definitions.isOfOneSlot(request);
+        }
+        if (Dictionaries.COMMANDS.contains(name)) {
+            return Dictionaries.concern(request);
+        }
+        if (name.startsWith("ft.cursor|")) {
+            return ClusterCursors.concern(request);
+        }
+        int argument = NAMES.getOrDefault(name, 0);
+        if (argument == 0 || argument >= request.count()) {
+            return false;
+        }
+        // an index of one slot has a tag in its name
+        String index = text(request, argument);
+        return !Definition.hasTag(index) || definitions.find(index) != null;
+    }
+
+    @Override
+    public void answer(ClientSession session, Command<?> command, Request request, KeyRights rights) {
+        byte[][] arguments = new byte[request.count()][];
+        Arrays.setAll(arguments, request::toBytes);
+        arguments[0] = command.fullName().split("\\|", 2)[0].toUpperCase(Locale.ROOT).getBytes(StandardCharsets.US_ASCII);
+        Request copy = InternalRequests.of(arguments);
+        LaterReplies.Work work = switch (command.fullName()) {
+            case "ft._list" -> (reply, memory) -> writeSet(reply, texts(ask(arguments, memory), definitions.names()));
+            case "ft.create" -> definitions.create(copy, rights);
+            case "ft.cursor|read", "ft.cursor|del" -> cursors.answer(copy, arguments, rights);
+            case "ft.dictadd" -> dictionaries.add(copy);
+            case "ft.dictdel" -> dictionaries.delete(copy);
+            case "ft.dictdump" -> dictionaries.dump(copy);
+            default -> of(command.fullName(), definition(copy, command, rights), copy, arguments, rights);
+        };
+        replies.answer(session, 2 * PATIENCE_MS, work);
+    }
+
+    private Definition definition(Request request, Command<?> command, KeyRights rights) {
+        String name = text(request, NAMES.getOrDefault(command.fullName(), 1));
+        Definition definition = definitions.find(name);
+        if (definition == null) {
+            String refusal = REFUSALS.get(command.fullName());
+            throw new CommandException(refusal == null ? name + ": no such index" : refusal);
+        }
+        Definitions.require(rights, definition, false);
+        return definition;
+    }
+
+    /** Refuses another node whose user may not use the keys of the index. */
+    void requireRights(Request request, KeyRights rights) {
+        Definition definition = request.count() > 1 ? definitions.find(text(request, 1)) : null;
+        if (definition != null) {
+            Definitions.require(rights, definition, request.is(0, "FT.DROPINDEX"));
+        }
+    }
+
+    private LaterReplies.Work of(String command, Definition definition, Request request, byte[][] arguments, KeyRights rights) {
+        return switch (command) {
+            case "ft.search" -> {
+                MergedSearch merged = new MergedSearch(request, definition);
+                yield (reply, memory) -> merged.write(reply, askWithScores(request, arguments, memory));
+            }
+            case "ft.aggregate" -> {
+                MergedAggregations.check(request);
+                yield (reply, memory) -> aggregations.begin(request, definition, askWithScores(request, arguments, memory), reply, random.get(), clock.unixMs());
+            }
+            case "ft.hybrid" -> {
+                MergedHybrid merged = new MergedHybrid(request, definition);
+                long begunMs = clock.unixMs();
+                yield (reply, memory) -> merged.write(
+                        reply, askWithScores(request, arguments, memory), share, random.get(), begunMs, clock.unixMs());
+            }
+            case "ft.profile" -> {
+                byte[][] search = ProfileCommand.search(request);
+                LaterReplies.Work searching = of(
+                        text(request, 2).toUpperCase(Locale.ROOT).equals("AGGREGATE") ? "ft.aggregate" : "ft.search", definition,
+                        InternalRequests.of(search), search, rights);
+                yield (reply, memory) -> {
+                    long begunNanos = clock.nanos();
+                    long mark = reply.buffer().mark();
+                    searching.write(reply, memory);
+                    long tookNanos = clock.nanos() - begunNanos;
+                    ProfileCommand.write(reply, mark, tookNanos, ask(arguments, memory));
+                };
+            }
+            case "ft.info" -> (reply, memory) -> InfoCommand.write(reply, definition, ask(arguments, memory));
+            case "ft.tagvals" -> (reply, memory) -> writeSet(reply, texts(ask(arguments, memory), Set.of()));
+            case "ft.explain", "ft.explaincli" -> (reply, memory) -> write(reply, ask(arguments, memory).getFirst());
+            case "ft.synupdate" -> definitions.addSynonyms(definition, request);
+            case "ft.syndump" -> (reply, _) -> SynonymCommands.write(reply, definitions.synonyms(definition));
+            case "ft.spellcheck" -> {
+                MergedSpellCheck merged = new MergedSpellCheck(request, dictionaries::find);
+                yield (reply, memory) -> merged.write(reply, ask(arguments, memory));
+            }
+            case "ft.alter" -> definitions.alter(definition, request);
+            case "ft.dropindex" -> {
+                boolean withKeys = request.count() > 2 && request.is(2, "DD");
+                Definitions.require(rights, definition, withKeys);
+                yield (reply, memory) -> {
+                    if (withKeys) {
+                        ask(arguments, memory);
+                    }
+                    definitions.drop(definition);
+                    reply.ok();
+                };
+            }
+            case "ft.aliasadd" -> definitions.alias(text(request, 1), text(request, 2), false);
+            case "ft.aliasupdate" -> definitions.alias(text(request, 1), text(request, 2), true);
+            case "ft.aliasdel" -> definitions.deleteAlias(text(request, 1));
+            default -> throw new IllegalStateException(command);
+        };
+    }
+
+    private List<Frame> ask(byte[][] arguments, RowMemory memory) throws InterruptedException {
+        return ask(arguments, ClusterStatistics.NONE, memory);
+    }
+
+    private List<Frame> ask(byte[][] arguments, String sums, RowMemory memory) throws InterruptedException {
+        Request request = InternalRequests.of(arguments);
+        long begunMs = clock.unixMs();
+        try {
+            return shards.ask(arguments, sums, patienceMs(request), memory);
+        } catch (CommandException failure) {
+            int timeoutMs = MergedSearch.timeoutMs(request);
+            throw timeoutMs > 0 && clock.unixMs() - begunMs >= timeoutMs ? new CommandException(SearchCall.TIMED_OUT) : failure;
+        }
+    }
+
+    /** How long a search may take: as TIMEOUT says, but not for ever. */
+    static long patienceMs(Request request) {
+        int timeoutMs = MergedSearch.timeoutMs(request);
+        return timeoutMs == 0 ? PATIENCE_MS : Math.min(timeoutMs, PATIENCE_MS);
+    }
+
+    /** Asks first for statistics if the reply depends on scores. So the number of shards does not change the order. */
+    private List<Frame> askWithScores(Request request, byte[][] arguments, RowMemory memory) throws InterruptedException {
+        if (!MergedSearch.isScored(request)) {
+            return ask(arguments, memory);
+        }
+        String sum = statistics.find(arguments);
+        if (sum == null) {
+            sum = ClusterStatistics.sum(ask(arguments, NodeSearch.ASKED, memory));
+            if (ClusterStatistics.needHighest(request)) {
+                sum = ClusterStatistics.withHighest(sum, ask(arguments, NodeSearch.ASKED + sum, memory));
+            }
+            statistics.put(arguments, sum);
+        }
+        return ask(arguments, sum, memory);
+    }
+
+    private static Set<String> texts(List<Frame> parts, Set<String> more) {
+        Set<String> texts = new LinkedHashSet<>(more);
+        for (Frame part : parts) {
+            part.items().forEach(each -> texts.add(each.text()));
+        }
+        return texts;
+    }
+
+    /** @param texts each character stands for a byte */
+    static void writeSet(ReplyWriter reply, Collection<String> texts) {
+        reply.set(texts.size());
+        texts.forEach(text -> reply.bulk(text.getBytes(StandardCharsets.ISO_8859_1)));
+    }
+
+    /** Writes a text or a list of texts. */
+    private static void write(ReplyWriter reply, @Nullable Frame frame) {
+        if (frame instanceof Frame.Array(var items)) {
+            reply.array(items.size());
+            items.forEach(each -> write(reply, each));
+        } else if (frame != null) {
+            reply.bulk(frame.text());
+        }
+    }
+}

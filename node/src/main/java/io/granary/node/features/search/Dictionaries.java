@@ -1,0 +1,86 @@
+package io.granary.node.features.search;
+
+import io.granary.node.shared.SharedIndexes;
+import io.granary.resp.Request;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.search.schema.Definition;
+import io.granary.slots.search.schema.Words;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The dictionaries for FT.SPELLCHECK with indexes over all slots. All nodes have them. */
+final class Dictionaries {
+
+    static final Set<String> COMMANDS = Set.of("ft.dictadd", "ft.dictdel", "ft.dictdump");
+
+    private static final long PATIENCE_MS = 2000;
+
+    /** Each change is sent to all nodes with the whole dictionary. */
+    private static final int WORDS_MAX = 1 << 16;
+    private static final long BYTES_MAX = 1 << 20;
+
+    private final SharedIndexes shared;
+
+    Dictionaries(SharedIndexes shared) {
+        this.shared = shared;
+    }
+
+    /** Whether a request concerns a dictionary of the cluster. One whose name has a tag lies in a slot, beside the indexes with this tag. */
+    static boolean concern(Request request) {
+        return request.count() > 1 && !Definition.hasTag(ClusterSearch.text(request, 1));
+    }
+
+    /** The words of a dictionary; null if there is none with this name. */
+    @Nullable List<String> find(String name) {
+        return shared.present().dictionaries().get(name);
+    }
+
+    private Set<String> words(String name) {
+        List<String> words = find(name);
+        return new LinkedHashSet<>(words == null ? List.of() : words);
+    }
+
+    LaterReplies.Work add(Request request) {
+        String name = ClusterSearch.text(request, 1);
+        List<String> added = Words.of(request, 2).all();
+        return (reply, _) -> {
+            Set<String> all = words(name);
+            int before = all.size();
+            all.addAll(added);
+            if (all.size() > WORDS_MAX || all.stream().mapToLong(String::length).sum() > BYTES_MAX) {
+                throw new CommandException("ERR a dictionary of a cluster has at most " + WORDS_MAX + " words and " + BYTES_MAX + " bytes");
+            }
+            shared.changeDictionary(name, PATIENCE_MS, words -> {
+                Set<String> changed = new LinkedHashSet<>(words);
+                changed.addAll(added);
+                return List.copyOf(changed);
+            });
+            reply.integer(all.size() - before);
+        };
+    }
+
+    LaterReplies.Work delete(Request request) {
+        String name = ClusterSearch.text(request, 1);
+        Set<String> deleted = Set.copyOf(Words.of(request, 2).all());
+        return (reply, _) -> {
+            long found = words(name).stream().filter(deleted::contains).count();
+            shared.changeDictionary(name, PATIENCE_MS, words -> {
+                List<String> changed = new ArrayList<>(words);
+                changed.removeIf(deleted::contains);
+                return changed;
+            });
+            reply.integer(found);
+        };
+    }
+
+    LaterReplies.Work dump(Request request) {
+        List<String> words = find(ClusterSearch.text(request, 1));
+        if (words == null) {
+            throw new CommandException("could not open dict key");
+        }
+        return (reply, _) -> ClusterSearch.writeSet(reply, words);
+    }
+}

@@ -1,0 +1,101 @@
+package io.granary.node.features.search;
+
+import io.granary.node.client.BlockedClient;
+import io.granary.node.client.ClientSession;
+import io.granary.node.client.Suspension;
+import io.granary.node.fault.Faults;
+import io.granary.resp.ReplyBuffer;
+import io.granary.resp.ReplyWriter;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.keyspace.HeapShare;
+import io.granary.slots.keyspace.HeldLongException;
+import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.search.rows.RowMemory;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.CompositeByteBuf;
+import java.io.IOException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Answers clients from other threads than their event loop. Meanwhile they are blocked. */
+final class LaterReplies {
+
+    private static final String TIMED_OUT = "ERR the nodes of the cluster have not answered in time";
+
+    private final Supplier<ByteBufAllocator> allocator;
+    private final HeapShare share;
+    private final Faults faults;
+
+    /** @param share the heap for what other nodes send */
+    LaterReplies(Supplier<ByteBufAllocator> allocator, HeapShare share, Faults faults) {
+        this.allocator = allocator;
+        this.share = share;
+        this.faults = faults;
+    }
+
+    /** Writes a reply. It may wait for other nodes. */
+    @FunctionalInterface
+    interface Work {
+
+        /** @param memory the heap for what other nodes send */
+        void write(ReplyWriter reply, RowMemory memory) throws IOException, InterruptedException;
+    }
+
+    /** Blocks a client until a virtual thread has written its reply. On the client's event loop. */
+    void answer(ClientSession session, long timeoutMs, Work work) {
+        BlockedClient client = block(session, timeoutMs);
+        boolean resp3 = session.resp3();
+        Thread.ofVirtual().name("cluster-search").start(() -> send(client, write(resp3, work)));
+    }
+
+    /** Blocks a client until {@link #send}. */
+    static BlockedClient block(ClientSession session, long timeoutMs) {
+        return session.suspension().block(timeoutMs, reply -> reply.error(TIMED_OUT));
+    }
+
+    /** Sends a reply and releases it. */
+    static void send(BlockedClient client, ByteBuf reply) {
+        if (client.claim()) {
+            client.reply(Suspension.NO_WRITE, writer -> writer.raw(reply), reply::release);
+        } else {
+            reply.release();
+        }
+    }
+
+    /** Writes a reply, or the error with which this ends. */
+    private ByteBuf write(boolean resp3, Work work) {
+        return write(reply -> {
+            reply.resp3(resp3);
+            long mark = reply.buffer().mark();
+            String error;
+            try (RowMemory memory = new RowMemory(share)) {
+                work.write(reply, memory);
+                return;
+            } catch (CommandException refused) {
+                error = refused.text();
+            } catch (InterruptedException _) {
+                error = TIMED_OUT;
+            } catch (MemoryExhaustedException | IOException failure) {
+                error = "ERR " + failure.getMessage();
+            } catch (HeldLongException busy) {
+                error = String.valueOf(busy.getMessage());
+            } catch (RuntimeException fault) {
+                faults.report("a search over all shards", fault);
+                error = "ERR the search has failed because of a fault of this node, which its log describes";
+            }
+            reply.buffer().rewind(mark);
+            reply.error(error);
+        });
+    }
+
+    /** Writes into a buffer, which the caller releases. */
+    ByteBuf write(Consumer<ReplyWriter> writer) {
+        try (ReplyBuffer replies = new ReplyBuffer(allocator.get())) {
+            writer.accept(new ReplyWriter(replies));
+            CompositeByteBuf whole = allocator.get().compositeBuffer(Integer.MAX_VALUE);
+            replies.drain(chunk -> whole.addComponent(true, chunk));
+            return whole;
+        }
+    }
+}

@@ -1,0 +1,469 @@
+package io.granary.node.features.search;
+
+import io.granary.gossip.ClusterView;
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.fault.Faults;
+import io.granary.node.priority.ThreadPriority;
+import io.granary.node.shared.SharedIndexes;
+import io.granary.node.system.Clock;
+import io.granary.resp.ReplyWriter;
+import io.granary.resp.Request;
+import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.keyspace.HeldLongException;
+import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.search.NodeSearch;
+import io.granary.slots.search.index.Catalog;
+import io.granary.slots.search.index.LinkWriter;
+import io.granary.slots.search.index.NodeIndexes;
+import io.granary.slots.search.schema.Definition;
+import io.granary.slots.search.text.Synonyms;
+import io.netty.buffer.ByteBuf;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The indexes over all slots of this node. One search at a time uses them. Short searches run on the thread that asks for them, longer ones and the
+ * work of idle time on a thread of their own. There is no such thread without an index.
+ */
+final class LocalSearches implements AutoCloseable {
+
+    private static final int WAITING_MAX = 1000;
+    private static final long IDLE_MS = 10_000;
+    private static final long END_MS = 5000;
+    /** How often a search begins again because slots have moved meanwhile. */
+    private static final int TRIES = 3;
+    /** So many replies of nodes have room in the heap for results. */
+    private static final int REPLIES_IN_HEAP = 4;
+    private static final int MEGABYTE = 1 << 20;
+    private static final byte[] DELETE = "DEL".getBytes(StandardCharsets.US_ASCII);
+    /** So long may a search keep the thread of its caller, which serves other clients. Its last step may take as long again. */
+    private static final long BRIEF_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+    private static final long UPKEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    /** So long a search reads the keys for a new index before the next one has its turn. */
+    private static final long READING_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    /** Leaves a part of the core to clients. */
+    private static final long UPKEEP_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final int QUIET_TICKS_MAX = 10;
+
+    /** The commands that do not wait for an index which still reads all keys, and how long they wait for a smaller part of this work. */
+    private static final Map<String, Long> IMPATIENT = Map.of("FT.INFO", 500L, "FT._LIST", 0L, "FT.EXPLAIN", 0L, "FT.EXPLAINCLI", 0L);
+
+    private static final String STILL_READS = "ERR a new index still reads the keys that were there before it. FT.INFO shows the progress";
+    private static final String TOO_MANY = "ERR more than " + WAITING_MAX + " searches wait on a node";
+
+    private final Keyspace keyspace;
+    private final Supplier<@Nullable ClusterView> view;
+    private final NodeCondition condition;
+    private final Clock clock;
+    /** The thread that has it may use the indexes. */
+    private final ReentrantLock turn = new ReentrantLock();
+    private final NodeIndexes indexes;
+    private final ThreadPoolExecutor thread;
+    private final LaterReplies replies;
+    private final RandomGenerator random;
+    private final Faults faults;
+    private final LinkFile links;
+    private Supplier<BackgroundCommands> writes = () -> {
+        throw new IllegalStateException("the node has not started");
+    };
+    private volatile @Nullable Served known;
+    private volatile boolean closed;
+    private volatile boolean hasIndexes;
+    /** The definitions that the indexes do not have yet; null if there are none. */
+    private final AtomicReference<@Nullable Catalog> defined = new AtomicReference<>();
+    private volatile List<Definition> temporary = List.of();
+    /** Only {@link #tick} uses this. */
+    private int quietTicks;
+    /** Whether the thread has upkeep to do, or does it. */
+    private volatile boolean upkeepWaits;
+
+    LocalSearches(
+            Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition, Clock clock, LaterReplies replies,
+            RandomGenerator random, Faults faults, LinkFile links) {
+        this.keyspace = keyspace;
+        this.links = links;
+        this.view = view;
+        this.condition = condition;
+        this.clock = clock;
+        this.replies = replies;
+        this.random = random;
+        this.faults = faults;
+        indexes = new NodeIndexes(keyspace);
+        thread = new ThreadPoolExecutor(1, 1, IDLE_MS, TimeUnit.MILLISECONDS, new ArrayBlockingQueue<>(WAITING_MAX),
+                ThreadPriority.PROMPT.factory(Thread.ofPlatform().daemon().name("search")));
+        thread.allowCoreThreadTimeOut(true);
+    }
+
+    /** @param deleting makes what deletes keys */
+    void start(Supplier<BackgroundCommands> deleting) {
+        writes = deleting;
+    }
+
+    /** Sets which indexes there are. The next search knows them. */
+    void define(SharedIndexes.Definitions latest) {
+        Map<String, Definition> parsed = new HashMap<>();
+        latest.indexes().forEach((name, arguments) -> {
+            try {
+                parsed.put(name, Definition.parse(name, arguments));
+            } catch (CommandException _) {
+                // a later version has written it
+            }
+        });
+        temporary = parsed.values().stream().filter(definition -> definition.idleSecondsMax() > 0).toList();
+        if (hasIndexes || !parsed.isEmpty()) {
+            hasIndexes = !parsed.isEmpty();
+            Map<String, Synonyms> synonyms = new HashMap<>();
+            latest.synonyms().forEach((name, pairs) -> synonyms.put(name, new Synonyms(pairs)));
+            defined.set(new Catalog(parsed, latest.aliases(), synonyms));
+            // Otherwise the next turn does this. A search may take long, and the caller also brings the node other news.
+            if (turn.tryLock()) {
+                try {
+                    applyDefinitions();
+                } finally {
+                    turn.unlock();
+                }
+            }
+        }
+    }
+
+    private void applyDefinitions() {
+        Catalog latest = defined.getAndSet(null);
+        if (latest != null) {
+            indexes.define(latest);
+        }
+    }
+
+    /** The indexes with the option TEMPORARY. */
+    List<Definition> temporary() {
+        return temporary;
+    }
+
+    private void inTurn(Runnable work) {
+        turn.lock();
+        try {
+            work.run();
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    // -- searches
+
+    /**
+     * Searches in the slots of this node. A short search runs on the thread of the caller, which may be an event loop: to wake another thread costs
+     * more. The thread for searches runs the others, also those that come while a search runs.
+     *
+     * @param asked the slots that count
+     * @param statistics for scores: see {@link NodeSearch#run}
+     * @param done gets the reply, which it releases: the slots that the search has covered, and what it has found
+     */
+    void search(Request request, SlotQuestion asked, String statistics, Consumer<ByteBuf> done) {
+        ByteBuf found = thread.getQueue().isEmpty() ? searchBriefly(request, asked, statistics) : null;
+        if (found != null) {
+            done.accept(found);
+            return;
+        }
+        // the error has to arrive while the other node still waits for it
+        long patienceNanos = TimeUnit.MILLISECONDS.toNanos(ClusterSearch.patienceMs(request)) / 10 * 9;
+        searchLater(request, asked, statistics, clock.nanos() + patienceNanos, done);
+    }
+
+    /** @param endNanos how long to wait for a new index */
+    private void searchLater(Request request, SlotQuestion asked, String statistics, long endNanos, Consumer<ByteBuf> done) {
+        try {
+            thread.execute(() -> {
+                if (!IMPATIENT.containsKey(request.toText(0)) && stillReads()) {
+                    // requests that do not wait for a new index have their turn in between
+                    if (clock.nanos() - endNanos < 0) {
+                        searchLater(request, asked, statistics, endNanos, done);
+                    } else {
+                        done.accept(replies.write(reply -> answer(reply, SlotSet.EMPTY, () -> reply.error(STILL_READS))));
+                    }
+                    return;
+                }
+                ByteBuf reply;
+                turn.lock();
+                try {
+                    reply = reply(request, asked, statistics, SearchCall.ANY_TIME);
+                } finally {
+                    turn.unlock();
+                }
+                done.accept(reply);
+            });
+        } catch (RejectedExecutionException _) {
+            // while the node stops, the others ask its replica
+            done.accept(replies.write(reply -> answer(reply, SlotSet.EMPTY, closed ? reply::nullBulk : () -> reply.error(TOO_MANY))));
+        }
+    }
+
+    /** Reads some of the keys that were there before a new index. Returns whether there are more. */
+    private boolean stillReads() {
+        long end = clock.nanos() + READING_NANOS;
+        turn.lock();
+        try {
+            applyDefinitions();
+            indexes.takeNotes(clock.unixMs());
+            while (indexes.areNew() && clock.nanos() - end < 0) {
+                indexes.catchUp();
+            }
+            return indexes.areNew() && !closed;
+        } catch (MemoryExhaustedException | HeldLongException _) {
+            // the search gets this error
+            return false;
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    /** Runs a short search. Returns null if it takes longer, or if another search runs. */
+    private @Nullable ByteBuf searchBriefly(Request request, SlotQuestion asked, String statistics) {
+        if (request.is(0, "FT.DROPINDEX") || closed || !turn.tryLock()) {
+            return null;
+        }
+        try {
+            if (!indexes.areNearlyUpToDate()) {
+                return null;
+            }
+            return reply(request, asked, statistics, clock.nanos() + BRIEF_NANOS);
+        } catch (SearchCall.LongerException _) {
+            return null;
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private ByteBuf reply(Request request, SlotQuestion asked, String statistics, long stepsEndNanos) {
+        applyDefinitions();
+        return replies.write(reply -> {
+            long mark = reply.buffer().mark();
+            for (int i = 0; i < TRIES; i++) {
+                reply.buffer().rewind(mark);
+                SlotSet served = served(asked);
+                answer(reply, served, () -> run(request, served, statistics, stepsEndNanos, reply));
+                // the keys of a slot that was handed over may be deleted before the search has read them
+                if (served(asked).containsAll(served)) {
+                    return;
+                }
+            }
+            reply.buffer().rewind(mark);
+            answer(reply, SlotSet.EMPTY, reply::nullBulk);
+        });
+    }
+
+    private void answer(ReplyWriter reply, SlotSet covered, Runnable found) {
+        reply.array(3);
+        reply.bulk(covered.toString());
+        Map<String, SlotSet> migrating = migrating(covered);
+        reply.array(2L * migrating.size());
+        migrating.forEach((target, slots) -> {
+            reply.bulk(target);
+            reply.bulk(slots.toString());
+        });
+        found.run();
+    }
+
+    /** The slots of this node whose keys move one by one, by the node that gets them. */
+    private Map<String, SlotSet> migrating(SlotSet covered) {
+        ClusterView now = view.get();
+        Map<String, SlotSet> migrating = new HashMap<>();
+        if (now != null && !now.migrating().isEmpty()) {
+            now.migrating().forEach((slot, target) -> {
+                if (covered.contains(slot)) {
+                    migrating.merge(target.id().toString(), SlotSet.of(slot), SlotSet::plus);
+                }
+            });
+        }
+        return migrating;
+    }
+
+    /** The slots that this node or its primary owns, or imports. */
+    private SlotSet served(SlotQuestion asked) {
+        ClusterView now = view.get();
+        if (now == null || condition.loading()) {
+            return SlotSet.EMPTY;
+        }
+        Served latest = known;
+        if (latest == null || latest.view != now) {
+            latest = new Served(now, SlotSet.of(IntStream.range(0, Slot.COUNT).filter(now::isOfMyShard)));
+            known = latest;
+        }
+        return asked.imported() ? asked.slots().filter(slot -> now.isOfMyShard(slot) || now.importingFrom(slot) != null)
+                : asked.slots().and(latest.slots);
+    }
+
+    /** The slots of a view. Computing them takes longer than a short search. */
+    private record Served(ClusterView view, SlotSet slots) {}
+
+    private void run(Request request, SlotSet served, String statistics, long stepsEndNanos, ReplyWriter reply) {
+        long mark = reply.buffer().mark();
+        try {
+            long nowMs = clock.unixMs();
+            indexes.takeNotes(nowMs);
+            long patienceMs = IMPATIENT.getOrDefault(request.toText(0), Long.MAX_VALUE);
+            boolean more = true;
+            while (more && clock.unixMs() - nowMs < patienceMs) {
+                more = indexes.catchUp();
+                if (more && SearchCall.isOver(clock, stepsEndNanos)) {
+                    throw SearchCall.LongerException.INSTANCE;
+                }
+            }
+            if (request.is(0, "FT.DROPINDEX")) {
+                delete(NodeSearch.keys(indexes, ClusterSearch.text(request, 1), served));
+                reply.ok();
+                return;
+            }
+            SearchCall call = new SearchCall(keyspace, reply, random, clock, nowMs + ClusterSearch.patienceMs(request), stepsEndNanos);
+            call.begin(request, 0, 0, nowMs);
+            NodeSearch.run(call, indexes, served, statistics);
+            if (reply.buffer().size() - mark > keyspace.heapShare().bytes() / REPLIES_IN_HEAP) {
+                throw new CommandException("ERR the reply of a node needs more than "
+                        + keyspace.heapShare().bytes() / REPLIES_IN_HEAP / MEGABYTE + " MB. Use a lower LIMIT or fewer fields");
+            }
+        } catch (CommandException failure) {
+            reply.buffer().rewind(mark);
+            reply.error(failure.text());
+        } catch (MemoryExhaustedException _) {
+            reply.buffer().rewind(mark);
+            reply.error("OOM a node has no memory for the search index");
+        } catch (HeldLongException busy) {
+            if (stepsEndNanos != SearchCall.ANY_TIME) {
+                throw SearchCall.LongerException.INSTANCE;
+            }
+            reply.buffer().rewind(mark);
+            reply.error(String.valueOf(busy.getMessage()));
+        } catch (SearchCall.LongerException longer) {
+            throw longer;
+        } catch (RuntimeException fault) {
+            faults.report("a search over all shards", fault);
+            reply.buffer().rewind(mark);
+            reply.error("ERR the search has failed because of a fault of this node, which its log describes");
+        }
+    }
+
+    /** Deletes the keys of an index: FT.DROPINDEX with DD. */
+    private void delete(List<String> keys) {
+        try (BackgroundCommands changes = writes.get()) {
+            for (String key : keys) {
+                byte[] name = key.getBytes(StandardCharsets.ISO_8859_1);
+                if (!changes.inSlot(Slot.of(name), () -> changes.run(DELETE, name))) {
+                    throw new CommandException("ERR a node cannot delete keys now. The index still exists");
+                }
+            }
+        }
+    }
+
+    // -- in idle time
+
+    /** Takes a turn of upkeep soon, if there is an index. If no key has changed, it only looks for expired keys now and then. */
+    void tick() {
+        boolean hasNews = defined.get() != null;
+        boolean urgent = hasNews || indexes.hasNotes() || ++quietTicks >= QUIET_TICKS_MAX;
+        if (urgent && (hasNews || hasIndexes) && !upkeepWaits && !condition.loading() && thread.getQueue().isEmpty()) {
+            quietTicks = 0;
+            upkeepWaits = true;
+            try {
+                thread.execute(this::upkeep);
+            } catch (RejectedExecutionException _) {
+                upkeepWaits = false;
+            }
+        }
+    }
+
+    /** Works in short turns, between which other threads may search. */
+    private void upkeep() {
+        try {
+            boolean more = true;
+            while (more && !closed && thread.getQueue().isEmpty()) {
+                turn.lock();
+                try {
+                    more = upkeepStep();
+                } finally {
+                    turn.unlock();
+                }
+                if (more) {
+                    LockSupport.parkNanos(UPKEEP_PAUSE_NANOS);
+                }
+            }
+        } finally {
+            upkeepWaits = false;
+        }
+    }
+
+    /** What the file with links gets. */
+    private final class Links implements LinkFile.Source {
+
+        private @Nullable LinkWriter writer;
+
+        @Override
+        public boolean write(NativeBytes into) {
+            turn.lock();
+            try {
+                return indexes.read(all -> {
+                    LinkWriter present = writer == null ? new LinkWriter(all, "") : writer;
+                    writer = present;
+                    return present.step(all, into);
+                });
+            } finally {
+                turn.unlock();
+            }
+        }
+    }
+
+    /** Returns whether there is more to do. */
+    private boolean upkeepStep() {
+        long end = clock.nanos() + UPKEEP_NANOS;
+        try {
+            applyDefinitions();
+            indexes.takeNotes(clock.unixMs());
+            if (condition.replica()) {
+                // only the primary knows the searches, so no time passes here
+                indexes.use(clock.unixMs());
+            }
+            boolean more = true;
+            while (more && clock.nanos() - end < 0) {
+                more = indexes.catchUp() || indexes.read(all -> links.restore(all, "")) && indexes.tidy();
+            }
+            if (indexes.read(all -> all.haveNewLinks() && !all.areIncomplete())) {
+                links.save(Links::new);
+            }
+            return more;
+        } catch (MemoryExhaustedException | HeldLongException _) {
+            // the next search gets this error, or finds the lock free
+            return false;
+        }
+    }
+
+    /** Ends the thread. Call this before the data is freed. */
+    @Override
+    public void close() {
+        closed = true;
+        links.close();
+        thread.shutdownNow();
+        try {
+            thread.awaitTermination(END_MS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+        // a search on another thread ends within a step
+        inTurn(() -> { });
+    }
+}

@@ -1,0 +1,62 @@
+package io.granary.node.features.search;
+
+import io.granary.node.system.Clock;
+import io.granary.resp.ReplyWriter;
+import io.granary.slots.command.CallSettings;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Progress;
+import io.granary.slots.command.SlotCall;
+import io.granary.slots.keyspace.Keyspace;
+import java.util.random.RandomGenerator;
+
+/** A search on this node. It runs in one go, but ends when its time is over. */
+final class SearchCall extends SlotCall {
+
+    static final long ANY_TIME = Long.MAX_VALUE;
+    static final String TIMED_OUT = "Timeout limit was reached";
+
+    /** A search needs more time than its thread has. */
+    static final class LongerException extends RuntimeException {
+
+        private static final long serialVersionUID = 1;
+
+        static final LongerException INSTANCE = new LongerException();
+
+        private LongerException() {
+            super(null, null, false, false);
+        }
+    }
+
+    private final Clock clock;
+    private final long endMs;
+    private final long stepsEndNanos;
+
+    /**
+     * Creates a search that has not begun.
+     *
+     * @param stepsEndNanos after this time, no further step begins; {@link #ANY_TIME} for no limit
+     */
+    SearchCall(Keyspace keyspace, ReplyWriter reply, RandomGenerator random, Clock clock, long endMs, long stepsEndNanos) {
+        super(keyspace, reply, CallSettings.DEFAULT, random);
+        this.clock = clock;
+        this.endMs = endMs;
+        this.stepsEndNanos = stepsEndNanos;
+    }
+
+    /** Whether a thread that others wait for must not take a further step. */
+    static boolean isOver(Clock clock, long stepsEndNanos) {
+        return stepsEndNanos != ANY_TIME && clock.nanos() - stepsEndNanos >= 0;
+    }
+
+    @Override
+    public void pause(Progress progress) {
+        if (isOver(clock, stepsEndNanos)) {
+            progress.close();
+            throw LongerException.INSTANCE;
+        }
+        if (clock.unixMs() > endMs) {
+            progress.close();
+            throw new CommandException(TIMED_OUT);
+        }
+    }
+}

@@ -1,0 +1,121 @@
+package io.granary.node.features.search;
+
+import static io.granary.slots.command.CommandFlag.ADMIN;
+import static io.granary.slots.command.CommandFlag.NOSCRIPT;
+import static io.granary.slots.command.CommandFlag.NO_MULTI;
+import static io.granary.slots.command.CommandFlag.READONLY;
+
+import io.granary.gossip.ClusterView;
+import io.granary.node.client.BlockedClient;
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.dispatch.ClusterIndexes;
+import io.granary.node.dispatch.InternalRequests;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.fault.Faults;
+import io.granary.node.network.NodeConnector;
+import io.granary.node.shared.SharedIndexes;
+import io.granary.node.system.Clock;
+import io.granary.resp.Request;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.Group;
+import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.search.MergedAggregations;
+import io.netty.buffer.ByteBufAllocator;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The search indexes over all slots of a cluster: what this node answers to clients, and to the other nodes. */
+public final class SearchService implements AutoCloseable {
+
+    /** The first argument of CLUSTER SEARCH that belongs to the client's request. */
+    private static final int REQUEST = 4;
+
+    private final SharedIndexes definitions;
+    private final LocalSearches local;
+    private final ShardConnections connections;
+    private final MergedAggregations aggregations;
+    private final ClusterCursors cursors;
+    private final ClusterSearch search;
+    private final ForgottenIndexes forgotten;
+
+    public SearchService(
+            SharedIndexes definitions, Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition,
+            NodeConnector connector, Clock clock, Supplier<ByteBufAllocator> allocator, SplittableRandom random, Faults faults,
+            LinkFile links) {
+        this.definitions = definitions;
+        LaterReplies replies = new LaterReplies(allocator, keyspace.heapShare(), faults);
+        local = new LocalSearches(keyspace, view, condition, clock, replies, random.split(), faults, links);
+        connections = new ShardConnections(connector);
+        aggregations = new MergedAggregations(keyspace.heapShare(), () -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()));
+        Definitions changes = new Definitions(definitions, keyspace);
+        Shards shards = new Shards(view, local, connections, clock);
+        Supplier<SplittableRandom> generators = () -> {
+            synchronized (this) {
+                return random.split();
+            }
+        };
+        cursors = new ClusterCursors(changes, aggregations, view, shards, replies, generators, clock);
+        search = new ClusterSearch(
+                changes, new Dictionaries(definitions), shards, replies, aggregations, cursors, keyspace.heapShare(), clock, generators);
+        forgotten = new ForgottenIndexes(changes, local::temporary, view, shards, keyspace.heapShare(), clock);
+    }
+
+    /**
+     * Begins to index the keys of this node.
+     *
+     * @param deleting makes what deletes keys
+     */
+    public void start(Supplier<BackgroundCommands> deleting) {
+        local.start(deleting);
+        definitions.onChange(local::define);
+    }
+
+    /** What answers clients. */
+    public ClusterIndexes answers() {
+        return search;
+    }
+
+    /** Brings the indexes up to date while there is time, and deletes those that were forgotten. */
+    public void tick() {
+        local.tick();
+        forgotten.tick();
+    }
+
+    /** The command with which nodes ask each other. */
+    public List<Command<NodeCall>> table() {
+        return Command.family(Group.CLUSTER,
+                Command.of("CLUSTER SEARCH", "slots statistics command [argument ...]", this::searchHere)
+                        .doc("Granary 0.1.0", "O(N) where N is the number of documents that match",
+                                "An internal command. Returns what a search finds in the slots of this node.")
+                        .system()
+                        .flags(ADMIN, READONLY, NOSCRIPT, NO_MULTI));
+    }
+
+    private void searchHere(NodeCall call) {
+        SlotQuestion slots = SlotQuestion.of(call.request().toText(2));
+        byte[][] request = new byte[call.request().count() - REQUEST][];
+        for (int i = 0; i < request.length; i++) {
+            request[i] = call.request().toBytes(REQUEST + i);
+        }
+        Request copy = InternalRequests.of(request);
+        if (copy.is(0, "FT.CURSOR")) {
+            cursors.answerNode(call.session(), copy, ClusterSearch.text(call.request(), 3), call::mayUseKeysWith);
+            return;
+        }
+        search.requireRights(copy, call::mayUseKeysWith);
+        BlockedClient client = LaterReplies.block(call.session(), 0);
+        local.search(copy, slots, ClusterSearch.text(call.request(), 3), found -> LaterReplies.send(client, found));
+    }
+
+    /** Ends the searches. Call this before the data is freed. */
+    @Override
+    public void close() {
+        connections.close();
+        local.close();
+        aggregations.close();
+    }
+}

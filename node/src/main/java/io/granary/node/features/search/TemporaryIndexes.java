@@ -1,0 +1,87 @@
+package io.granary.node.features.search;
+
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.system.Clock;
+import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.StripeLock;
+import io.granary.slots.search.index.Indexes;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deletes the indexes with the option TEMPORARY, and their keys, after they were not used for too long. Only the primary does so, because it alone
+ * knows the searches. After a failover, the time begins anew.
+ */
+public final class TemporaryIndexes {
+
+    public static final long PERIOD_MS = 1000;
+
+    private final Keyspace keyspace;
+    private final NodeCondition condition;
+    private final BackgroundCommands commands;
+    private final Clock clock;
+
+    public TemporaryIndexes(Keyspace keyspace, NodeCondition condition, BackgroundCommands commands, Clock clock) {
+        this.keyspace = keyspace;
+        this.condition = condition;
+        this.commands = commands;
+        this.clock = clock;
+    }
+
+    /** Looks for indexes that were forgotten. */
+    public void tick() {
+        if (condition.loading() || condition.scriptsBusy() || !keyspace.events().areFollowed()) {
+            return;
+        }
+        for (int database = 0; database < keyspace.databases(); database++) {
+            boolean distributed = keyspace.numbers().areDistributed(database);
+            int first = distributed ? 0 : keyspace.numbers().homeSlot(database);
+            int end = distributed ? keyspace.slots() : first + 1;
+            for (int slot = first; slot < end; slot++) {
+                SlotStore store = keyspace.storeIfPresent(database, slot);
+                // read without the lock: the next turn sees a new index
+                if (store != null && store.follower() instanceof Indexes indexes && indexes.haveTemporary()) {
+                    look(database, slot);
+                }
+            }
+        }
+    }
+
+    private void look(int database, int slot) {
+        commands.select(database);
+        boolean looked = commands.inSlot(slot, () -> {
+            Indexes indexes = indexes(database, slot);
+            if (indexes != null) {
+                indexes.forgotten().forEach(name -> commands.run(bytes("FT.DROPINDEX"), bytes(name), bytes("DD")));
+            }
+        });
+        if (!looked) {
+            keepWaiting(database, slot);
+        }
+    }
+
+    /** Another node knows the searches, or writes are not possible now. Then no time passes. */
+    private void keepWaiting(int database, int slot) {
+        StripeLock lock = keyspace.lock(slot);
+        if (lock.tryLockBriefly()) {
+            try {
+                Indexes indexes = indexes(database, slot);
+                if (indexes != null) {
+                    indexes.all().forEach(index -> index.use(clock.unixMs()));
+                }
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    private @Nullable Indexes indexes(int database, int slot) {
+        return Indexes.of(keyspace, keyspace.store(database, slot), clock.unixMs());
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.ISO_8859_1);
+    }
+}

@@ -1,0 +1,168 @@
+package io.granary.node.features.source;
+
+import io.granary.node.info.InfoWriter.Part;
+import io.granary.node.log.NodeLog;
+import io.granary.slots.command.CommandException;
+import io.granary.sources.Backend;
+import io.granary.sources.SourceDefinition;
+import io.granary.sources.SourceException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/** One source, as this node uses it. */
+final class KeySource {
+
+    /** The log tells at most so often of changes that are not taken. */
+    private static final long QUIET_MS = 60_000;
+
+    private final SourceDefinition definition;
+    private final Backend backend;
+    private final NodeLog log;
+    private final byte[] prefix;
+    private final RecentKeys missing;
+    private final Breaker breaker = new Breaker();
+    private final Semaphore permits;
+    private final AtomicInteger waiting = new AtomicInteger();
+    private final LongAdder loaded = new LongAdder();
+    private final LongAdder missed = new LongAdder();
+    private final LongAdder failed = new LongAdder();
+    private final LongAdder written = new LongAdder();
+    private final LongAdder rejected = new LongAdder();
+    private final LongAdder unwritten = new LongAdder();
+    private @Nullable ChangeWriter writer;
+    private volatile boolean paused;
+    /** For the thread that changes the data. */
+    private long quietUntilMs;
+
+    KeySource(SourceDefinition definition, Backend backend, NodeLog log) {
+        this.log = log;
+        this.definition = definition;
+        this.backend = backend;
+        this.prefix = definition.pattern().prefix();
+        this.missing = new RecentKeys(definition.times().missing());
+        this.permits = new Semaphore(definition.limits().loads());
+    }
+
+    SourceDefinition definition() {
+        return definition;
+    }
+
+    Backend backend() {
+        return backend;
+    }
+
+    /** The bytes with which its keys begin. */
+    byte[] prefix() {
+        return prefix;
+    }
+
+    /** The keys for which it had no row. */
+    RecentKeys missing() {
+        return missing;
+    }
+
+    /** Notes that it has answered. */
+    void worked() {
+        if (breaker.succeeded()) {
+            log.notice("The source " + definition.name() + " works again");
+        }
+    }
+
+    /** Notes that it has not answered as it should. */
+    void failed(SourceException failure, long nowMs) {
+        String reason = String.valueOf(failure.getMessage());
+        if (breaker.failed(reason, failure.isUnreachable(), nowMs)) {
+            log.warning("The source " + definition.name() + " does not work: " + reason);
+        }
+    }
+
+    /** One for each load that may run at the same time. */
+    Semaphore permits() {
+        return permits;
+    }
+
+    /** The number of clients that wait for a load. */
+    AtomicInteger waiting() {
+        return waiting;
+    }
+
+    /** Counts loads that have found a row. */
+    LongAdder loaded() {
+        return loaded;
+    }
+
+    /** Counts loads that have found no row. */
+    LongAdder missed() {
+        return missed;
+    }
+
+    /** Counts loads that have failed. */
+    LongAdder failed() {
+        return failed;
+    }
+
+    /** Tells it of changes; null if it only loads keys. */
+    @Nullable ChangeWriter writer() {
+        return writer;
+    }
+
+    /** Set before the first command runs. */
+    void writer(ChangeWriter ofChanges) {
+        writer = ofChanges;
+    }
+
+    /** Counts changes that it has taken. */
+    LongAdder written() {
+        return written;
+    }
+
+    /** Counts changes that it has refused for good. */
+    LongAdder rejected() {
+        return rejected;
+    }
+
+    /** Notes that it does not take a change now, which is repeated. The log tells a reason from time to time. */
+    void postponed(String reason, long nowMs) {
+        unwritten.increment();
+        if (nowMs >= quietUntilMs) {
+            quietUntilMs = nowMs + QUIET_MS;
+            log.warning("The source " + definition.name() + " does not take a change, which is repeated: " + reason);
+        }
+    }
+
+    /** Counts attempts to write that have failed and are repeated. */
+    LongAdder unwritten() {
+        return unwritten;
+    }
+
+    /** Whether an operator has paused it: it is neither asked nor told of changes. */
+    boolean paused() {
+        return paused;
+    }
+
+    void paused(boolean on) {
+        paused = on;
+    }
+
+    /** What has become of its loads and changes. */
+    Part[] figures() {
+        return new Part[] {
+            Part.of("up", breaker.reason() == null ? 1 : 0), Part.of("paused", paused ? 1 : 0), Part.of("waiting", waiting.get()),
+            Part.of("queued", writer == null ? 0 : writer.queue().size()), Part.of("loaded", loaded.sum()),
+            Part.of("missed", missed.sum()), Part.of("failed", failed.sum()), Part.of("written", written.sum()),
+            Part.of("rejected", rejected.sum()), Part.of("retried", unwritten.sum())};
+    }
+
+    /** Why it is not asked at this moment, or null if it is. */
+    @Nullable CommandException refusal(long nowMs) {
+        String reason = paused ? "is paused" : breaker.refusal(nowMs);
+        return reason == null ? null : error(reason);
+    }
+
+    /** The error that names this source. */
+    CommandException error(String reason) {
+        return new CommandException("SOURCE " + definition.name() + " " + reason);
+    }
+}

@@ -1,0 +1,209 @@
+package io.granary.node.features.undo;
+
+import static io.granary.node.client.ReplyFields.field;
+import static io.granary.slots.command.CommandFlag.ADMIN;
+import static io.granary.slots.command.CommandFlag.NOSCRIPT;
+import static io.granary.slots.command.CommandFlag.NO_MULTI;
+
+import io.granary.gossip.ClusterView;
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.config.LongSetting;
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.fault.Faults;
+import io.granary.node.log.NodeLog;
+import io.granary.node.priority.ThreadPriority;
+import io.granary.node.system.Clock;
+import io.granary.resp.ReplyWriter;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandTable;
+import io.granary.slots.command.Errors;
+import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.Group;
+import io.granary.slots.keyspace.FlushedKeys;
+import io.granary.slots.keyspace.Keyspace;
+import java.util.List;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** UNDO: decides how long the node keeps the keys that FLUSHALL and FLUSHDB have deleted, and brings them back. */
+public final class FlushUndo implements AutoCloseable {
+
+    public static final long PERIOD_MS = 100;
+
+    /** The node gives the keys up when less than this part of the machine's memory is available. */
+    private static final int SPARE_SHARE = 16;
+    /** Above this part of the machine's memory, the node keeps only the largest flush. Some programs flush again and again. */
+    private static final int SHARE_OF_SEVERAL = 4;
+    private static final int JOIN_MS = 10_000;
+    /** Where UNDO FLUSHALL has an option. */
+    private static final int MOVED = 2;
+
+    private final Keyspace keyspace;
+    private final FlushedKeys flushed;
+    private final NodeCondition condition;
+    private final LongSetting seconds;
+    private final LongSupplier availableBytes;
+    private final long memoryBytes;
+    private final Services services;
+    /** Applications wait for their keys. */
+    private final ThreadFactory threads = ThreadPriority.PROMPT.factory(Thread.ofPlatform().daemon().name("undo"));
+    private volatile @Nullable KeyReturn latest;
+    private @Nullable Thread thread;
+    private boolean closed;
+
+    /**
+     * What an undo needs of the node.
+     *
+     * @param view of the cluster; null if cluster mode is disabled
+     * @param commands makes what writes the keys
+     * @param moved makes what sends keys to other nodes
+     * @param changed told when keys are back, so that the node saves them
+     */
+    public record Services(
+            Supplier<@Nullable ClusterView> view, Supplier<CommandTable<NodeCall>> table, Supplier<BackgroundCommands> commands,
+            Supplier<MovedKeys> moved, Runnable changed, Clock clock, Faults faults, NodeLog log) {}
+
+    /**
+     * @param seconds how long the keys are kept
+     * @param memoryBytes the memory of the machine
+     * @param availableBytes how much of it is available now
+     */
+    public FlushUndo(
+            Keyspace keyspace, NodeCondition condition, LongSetting seconds, long memoryBytes, LongSupplier availableBytes, Services services) {
+        this.keyspace = keyspace;
+        this.flushed = keyspace.flushed();
+        this.condition = condition;
+        this.seconds = seconds;
+        this.availableBytes = availableBytes;
+        this.memoryBytes = memoryBytes;
+        this.services = services;
+        keyspace.onFlush(_ -> flushedAgain());
+    }
+
+    /** Called when the node has loaded its files. The node does not keep the keys that flushes in these files have deleted. */
+    public void start() {
+        flushed.want(seconds.value() > 0);
+    }
+
+    public List<Command<NodeCall>> table() {
+        return Command.family(Group.SERVER,
+                Command.<NodeCall>container("UNDO").doc("Granary 0.1.0", "Depends on subcommand.", "A container for commands that undo a flush."),
+                Command.of("UNDO FLUSHALL", "[MOVED]", this::begin)
+                        .doc("Granary 0.1.0", "O(N) in the background, N deleted keys",
+                                "Brings back the keys that FLUSHALL and FLUSHDB have deleted lately. Keys that were written since stay as they are. "
+                                        + "With MOVED, keys of slots that belong to other nodes now go to these nodes.")
+                        .flags(ADMIN, NOSCRIPT, NO_MULTI)
+                        .tips("request_policy:all_shards", "response_policy:all_succeeded"),
+                Command.of("UNDO STATUS", "", this::status)
+                        .doc("Granary 0.1.0", "O(1)", "Shows which deleted keys can come back, and the progress of the latest undo.")
+                        .flags(ADMIN, NOSCRIPT)
+                        .tips("nondeterministic_output"));
+    }
+
+    private synchronized void begin(NodeCall call) {
+        boolean moved = call.argc() == MOVED + 1 && call.is(MOVED, "MOVED");
+        if (call.argc() > MOVED && !moved) {
+            throw Errors.SYNTAX;
+        }
+        if (condition.replica() && !(moved && keyspace.clustered())) {
+            throw Errors.err("UNDO brings keys back on a primary. Its replicas follow");
+        }
+        Command<NodeCall> restore = services.table().get().find("RESTORE");
+        if (restore == null) {
+            throw Errors.err("UNDO needs the command RESTORE, which rename-command has removed");
+        }
+        if (!isRunning() && !closed) {
+            KeyReturn begun = new KeyReturn(
+                    keyspace, services.view(), restore, new ReturnedIndexes(services.table().get().find("HSETNX")), moved, services.clock());
+            latest = begun;
+            thread = threads.newThread(() -> run(begun));
+            thread.start();
+        }
+        call.reply().ok();
+    }
+
+    private void run(KeyReturn undo) {
+        try (BackgroundCommands commands = services.commands().get(); MovedKeys moved = services.moved().get()) {
+            undo.run(commands, moved);
+            if (undo.hasBroughtAllBack()) {
+                // The replicas have the same deleted keys, and could bring back what clients delete from now on. If rename-command has removed
+                // the command, only replicas from RELEASE_4 on obey. Earlier ones keep no deleted keys.
+                boolean present = commands.missing(List.of("MEMORY")) == null;
+                commands.tellReplicas(present ? FeatureLevel.BASE : FeatureLevel.RELEASE_4, "MEMORY", "PURGE");
+            }
+            services.log().notice("UNDO has brought back " + undo.restored() + " keys. " + undo.newer() + " others were written since the flush"
+                    + (undo.problem().isEmpty() ? "" : ". It has ended early: " + undo.problem()));
+        } catch (RuntimeException | Error fault) {
+            undo.stop("an internal fault");
+            services.faults().report("UNDO", fault);
+        } finally {
+            if (undo.restored() > 0) {
+                services.changed().run();
+            }
+        }
+    }
+
+    private synchronized void status(NodeCall call) {
+        KeyReturn undo = latest;
+        ReplyWriter reply = call.reply();
+        reply.map(7);
+        field(reply, "deleted", flushed.keys());
+        field(reply, "deleted_bytes", flushed.bytes());
+        field(reply, "running", isRunning() ? 1 : 0);
+        field(reply, "restored", undo == null ? 0 : undo.restored());
+        field(reply, "written_since", undo == null ? 0 : undo.newer());
+        field(reply, "in_moved_slots", undo == null ? 0 : undo.elsewhere());
+        field(reply, "problem", undo == null ? "" : undo.problem());
+    }
+
+    private synchronized boolean isRunning() {
+        return latest != null && latest.isRunning();
+    }
+
+    /** An operator who flushes during an undo does not want the rest of the keys. */
+    private void flushedAgain() {
+        KeyReturn undo = latest;
+        if (undo != null) {
+            undo.stop("the keys were deleted again");
+        }
+    }
+
+    /** Gives up the keys whose time is over, or all keys if their memory is needed. */
+    public void tick() {
+        flushed.want(seconds.value() > 0);
+        if (flushed.bytes() > 0 && !isRunning()) {
+            long nowMs = services.clock().unixMs();
+            flushed.giveUp(isMemoryNeeded() ? nowMs : nowMs - seconds.value() * 1000);
+            flushed.limit(memoryBytes / SHARE_OF_SEVERAL);
+        }
+    }
+
+    /** Data that the node loads from a primary need as much memory again. */
+    private boolean isMemoryNeeded() {
+        long region = keyspace.memory().size();
+        return condition.loading() || condition.awaitsData() || availableBytes.getAsLong() < memoryBytes / SPARE_SHARE
+                || keyspace.memory().pageBytes() > region - region / 4;
+    }
+
+    @Override
+    public void close() {
+        Thread last;
+        synchronized (this) {
+            closed = true;
+            last = thread;
+            if (latest != null) {
+                latest.stop("the node stops");
+            }
+        }
+        try {
+            if (last != null) {
+                last.join(JOIN_MS);
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

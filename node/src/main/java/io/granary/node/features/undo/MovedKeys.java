@@ -1,0 +1,119 @@
+package io.granary.node.features.undo;
+
+import io.granary.gossip.NodeId;
+import io.granary.gossip.NodeView;
+import io.granary.node.network.NodeConnection;
+import io.granary.node.network.NodeConnector;
+import io.granary.resp.Frame;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Stores flushed keys at the nodes that own their slots now. For one thread. */
+public final class MovedKeys implements AutoCloseable {
+
+    static final int REQUESTS_MAX = 50;
+
+    private static final int PATIENCE_MS = 5000;
+    private static final int CHUNK_BYTES = 64 << 10;
+    private static final int NO_DATABASE = -1;
+
+    private final NodeConnector nodes;
+    private @Nullable NodeConnection connection;
+    private @Nullable NodeId connected;
+    private int selected = NO_DATABASE;
+    /** Bytes of requests that are sent together. A large value needs several chunks, so it never lies in the heap as a whole. */
+    private final byte[] chunk = new byte[CHUNK_BYTES];
+    private int filled;
+
+    public MovedKeys(NodeConnector nodes) {
+        this.nodes = nodes;
+    }
+
+    /**
+     * Sends some requests at once. Returns the error in reply to each of them, or an empty text. After an exception, the owner may have run some.
+     *
+     * @param database as clients know it
+     * @param requests the arguments of at most {@link #REQUESTS_MAX} requests
+     */
+    List<String> send(NodeView owner, int database, List<List<MemorySegment>> requests) throws IOException {
+        NodeConnection target = connection(owner);
+        try {
+            if (selected != database) {
+                target.order(PATIENCE_MS, "SELECT", Integer.toString(database));
+                selected = database;
+            }
+            for (List<MemorySegment> request : requests) {
+                write(target, "*" + request.size() + "\r\n");
+                for (MemorySegment argument : request) {
+                    write(target, "$" + argument.byteSize() + "\r\n");
+                    write(target, argument);
+                    write(target, "\r\n");
+                }
+            }
+            flush(target);
+            List<String> errors = new ArrayList<>();
+            for (int i = 0; i < requests.size(); i++) {
+                Frame reply = target.poll(PATIENCE_MS);
+                if (reply == null) {
+                    throw new IOException("no reply in time");
+                }
+                errors.add(reply.isError() ? reply.text() : "");
+            }
+            return errors;
+        } catch (IOException failure) {
+            // the next request must not get a late reply
+            close();
+            throw failure;
+        }
+    }
+
+    private NodeConnection connection(NodeView owner) throws IOException {
+        NodeConnection open = connection;
+        if (open != null && open.isOpen() && owner.id().equals(connected)) {
+            return open;
+        }
+        close();
+        NodeConnection target = nodes.open(owner, REQUESTS_MAX);
+        connection = target;
+        connected = owner.id();
+        return target;
+    }
+
+    private void write(NodeConnection target, String text) throws IOException {
+        write(target, MemorySegment.ofArray(text.getBytes(StandardCharsets.US_ASCII)));
+    }
+
+    private void write(NodeConnection target, MemorySegment bytes) throws IOException {
+        for (long at = 0; at < bytes.byteSize();) {
+            int length = (int) Math.min(chunk.length - filled, bytes.byteSize() - at);
+            MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, at, chunk, filled, length);
+            filled += length;
+            at += length;
+            if (filled == chunk.length) {
+                flush(target);
+            }
+        }
+    }
+
+    private void flush(NodeConnection target) throws IOException {
+        target.send(Unpooled.copiedBuffer(chunk, 0, filled), PATIENCE_MS);
+        filled = 0;
+    }
+
+    @Override
+    public void close() {
+        NodeConnection open = connection;
+        if (open != null) {
+            open.close();
+        }
+        connection = null;
+        selected = NO_DATABASE;
+        filled = 0;
+    }
+}

@@ -1,0 +1,136 @@
+package io.granary.node.features.following;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.gossip.NodeId;
+import io.granary.node.conformance.Wire;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.slots.Slot;
+import io.granary.slots.SlotTags;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import redis.clients.jedis.Jedis;
+
+/** Two runners bring the same changes to a cluster whose slots move, and whose primaries fail. */
+final class FollowedStepsInClusterTest {
+
+    private static final Duration LONG = Duration.ofMinutes(3);
+    private static final int EVENTS = Integer.getInteger("granary.events", 4);
+    private static final List<Integer> SLOTS = List.of(0, 5000, 10_000, Slot.COUNT - 1);
+    private static final long UNITS_BETWEEN_EVENTS = 100;
+
+    private final long seed = Long.getLong("granary.seed", System.nanoTime());
+    private final SplittableRandom random = new SplittableRandom(seed);
+    private final TestSource source = new TestSource(seed);
+    private final SlotTags tags = new SlotTags();
+
+    @Test
+    void eachChangeArrivesOnceAndInOrderWhateverFails() throws InterruptedException, ExecutionException {
+        AtomicLong end = new AtomicLong(Long.MAX_VALUE);
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--appendonly", "yes");
+                ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            try {
+                long units = play(cluster, threads, end);
+                SLOTS.forEach(slot -> check(cluster, slot, units));
+            } finally {
+                // the runners end also after a failure
+                end.compareAndSet(Long.MAX_VALUE, 0);
+            }
+        }
+    }
+
+    /** Returns how many units each slot has got. */
+    private long play(EmbeddedCluster cluster, ExecutorService threads, AtomicLong end) throws InterruptedException, ExecutionException {
+        Map<Integer, AtomicLong> sent = new TreeMap<>();
+        long term = FollowedStepsTest.follow(cluster);
+        List<Future<?>> runners = new ArrayList<>();
+        for (int slot : SLOTS) {
+            sent.put(slot, new AtomicLong());
+            for (int i = 0; i < 2; i++) {
+                runners.add(threads.submit(new TestRunner(
+                        cluster, source, term, slot, tags.of(slot), random.split(), end, sent.get(slot))));
+            }
+        }
+        for (int i = 0; i < EVENTS; i++) {
+            awaitUnits(sent);
+            disturb(cluster);
+        }
+        awaitUnits(sent);
+        long units = sent.values().stream().mapToLong(AtomicLong::get).max().orElseThrow();
+        end.set(units);
+        for (Future<?> each : runners) {
+            each.get();
+        }
+        return units;
+    }
+
+    private void check(EmbeddedCluster cluster, int slot, long units) {
+        try (Jedis owner = new Jedis("127.0.0.1", owner(cluster, slot).port())) {
+            assertThat(owner.lrange("{" + tags.of(slot) + "}list", 0, -1)).as("slot %s, seed %s", slot, seed)
+                    .isEqualTo(TestSource.list(units));
+            assertThat(owner.get("{" + tags.of(slot) + "}sum")).as("slot %s, seed %s", slot, seed)
+                    .isEqualTo(Long.toString(source.sum(slot, units)));
+        }
+    }
+
+    private void awaitUnits(Map<Integer, AtomicLong> sent) {
+        long before = sent.values().stream().mapToLong(AtomicLong::get).min().orElseThrow();
+        await().atMost(LONG).alias("units are sent, seed " + seed).until(
+                () -> sent.values().stream().mapToLong(AtomicLong::get).min().orElseThrow() >= before + UNITS_BETWEEN_EVENTS);
+    }
+
+    private static EmbeddedNode owner(EmbeddedCluster cluster, int slot) {
+        NodeId id = cluster.nodes().getFirst().view().owner(slot).id();
+        return cluster.nodes().stream().filter(node -> node.id().equals(id)).findFirst().orElseThrow();
+    }
+
+    private void disturb(EmbeddedCluster cluster) {
+        int slot = SLOTS.get(random.nextInt(SLOTS.size()));
+        EmbeddedNode owner = owner(cluster, slot);
+        List<EmbeddedNode> replicas = cluster.nodes().stream()
+                .filter(node -> owner.id().equals(node.view().myself().primary())).toList();
+        int event = random.nextInt(4);
+        if (event == 0) {
+            EmbeddedNode other = cluster.nodes().stream().filter(node -> node != owner && node.view().myself().isPrimary()).findFirst().orElseThrow();
+            ask(owner, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", Integer.toString(slot), Integer.toString(slot), "NODE", other.id().hex());
+            // A move ends when the target answers quickly. On a busy machine this takes long, or fails.
+            try (Wire operator = Wire.to(owner.port())) {
+                await().atMost(LONG).untilAsserted(() -> assertThat(operator.ask("CLUSTER", "GETSLOTMIGRATIONS")).as("seed %s", seed)
+                        .containsAnyOf("success", "failed", "cancelled"));
+            }
+        } else if (event == 1 && !replicas.isEmpty()) {
+            ask(replicas.getFirst(), "CLUSTER", "FAILOVER");
+            await().atMost(LONG).alias("the replica takes over, seed " + seed).until(() -> cluster.nodes().stream().allMatch(
+                    node -> node.view().owner(slot).id().equals(replicas.getFirst().id())));
+        } else if (event == 2) {
+            ask(owner, "CLIENT", "PAUSE", "300", "WRITE");
+        } else {
+            owner.stop();
+            if (!replicas.isEmpty() && random.nextBoolean()) {
+                await().atMost(LONG).alias("the replica takes over, seed " + seed).until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning)
+                        .allMatch(node -> node.view().owner(slot).id().equals(replicas.getFirst().id())));
+            }
+            owner.start();
+        }
+        cluster.awaitOk();
+        await().atMost(LONG).alias("all nodes are in sync, seed " + seed).until(() -> cluster.nodes().stream().allMatch(EmbeddedNode::isInSync));
+    }
+
+    private void ask(EmbeddedNode node, String... request) {
+        try (Wire client = Wire.to(node.port())) {
+            assertThat(client.ask(request)).as("seed %s", seed).isEqualTo("OK");
+        }
+    }
+}

@@ -1,0 +1,228 @@
+package io.granary.node.features.following;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.conformance.Patience;
+import io.granary.node.conformance.Wire;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.NodePorts;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestInstance.Lifecycle;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** What an owner of slots answers to a runner, and to clients meanwhile. Each test follows a server anew. */
+@ExtendWith(Patience.class)
+@TestInstance(Lifecycle.PER_CLASS)
+final class FollowedStepsTest {
+
+    /** Its slot is 0. */
+    private static final String KEY = "{06S}:key";
+
+    private final int standalonePort = NodePorts.next();
+    private EmbeddedCluster cluster;
+    private Wire client;
+
+    @BeforeAll
+    void start() {
+        cluster = EmbeddedCluster.start(
+                1, "--cluster-databases", "4", "--standalone-port", Integer.toString(standalonePort));
+        client = Wire.to(cluster.node(0).port());
+    }
+
+    @AfterAll
+    void stop() {
+        client.close();
+        cluster.close();
+    }
+
+    /**
+     * Lets the cluster follow a server that is not there. The test is the runner. Returns the number of a copy that no runner of the cluster
+     * begins.
+     */
+    static long follow(EmbeddedCluster cluster) {
+        try (Wire operator = Wire.to(cluster.node(0).port())) {
+            assertThat(operator.ask("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1")).isEqualTo("OK");
+        }
+        return FollowPlan.termAt(System.currentTimeMillis() + 1_000_000);
+    }
+
+    /** A connection that carries the steps of one copy. */
+    private record Runner(Wire wire, long term) implements AutoCloseable {
+        @Override
+        public void close() {
+            wire.close();
+        }
+    }
+
+    private Runner begin(long term) {
+        Wire runner = Wire.to(cluster.node(0).port());
+        assertThat(runner.ask("CLUSTER", "FOLLOWED", "BEGIN", "link", Long.toString(term))).isEqualTo("OK");
+        assertThat(runner.send("CLUSTER FOLLOWED CLEAR 0 " + term + "\r\n").reply()).isEqualTo("(integer) 1");
+        return new Runner(runner, term);
+    }
+
+    private static String step(Runner runner, long previous, long position, String unit) {
+        return runner.wire().send("CLUSTER FOLLOWED STEP 0 " + runner.term() + " " + previous + " " + position + "\r\n" + unit + "\r\n").reply();
+    }
+
+    /** Ends the plan, and removes what the test has left. */
+    private void end() {
+        assertThat(client.ask("CLUSTER", "FOLLOW", "END")).isEqualTo("OK");
+        assertThat(client.ask("FLUSHALL")).isEqualTo("OK");
+    }
+
+    @Test
+    void eachStepIsDoneOnceAndInOrder() {
+        try (Runner runner = begin(follow(cluster))) {
+            assertThat(step(runner, 0, 5, "INCR " + KEY)).isEqualTo("(integer) 2");
+            assertThat(step(runner, 0, 5, "INCR " + KEY)).isEqualTo("(integer) 3");
+            assertThat(step(runner, 5, 9, "MULTI\r\nINCR " + KEY + "\r\nINCR " + KEY + "\r\nEXEC")).isEqualTo("(integer) 4");
+            assertThat(client.ask("GET", KEY)).isEqualTo("\"3\"");
+            assertThat(step(runner, 12, 15, "INCR " + KEY)).isEqualTo("(error) GAP 0 9");
+            assertThat(client.ask("GET", KEY)).isEqualTo("\"3\"");
+        }
+        end();
+    }
+
+    @Test
+    void aLaterCopyReplacesAnEarlierOne() {
+        long term = follow(cluster);
+        try (Runner earlier = begin(term)) {
+            assertThat(step(earlier, 0, 5, "SET " + KEY + " old")).isEqualTo("(integer) 2");
+            try (Runner later = begin(term + 1)) {
+                assertThat(client.ask("EXISTS", KEY)).isEqualTo("(integer) 0");
+                assertThat(step(earlier, 5, 6, "SET " + KEY + " older")).isEqualTo("(error) TERM 0 " + (term + 1));
+                assertThat(step(later, 0, 1, "SET " + KEY + " new")).isEqualTo("(integer) 2");
+            }
+            assertThat(client.ask("GET", KEY)).isEqualTo("\"new\"");
+        }
+        end();
+    }
+
+    @Test
+    void clientsReadAndMayNotWriteUntilThePlanHasEnded() {
+        try (Runner runner = begin(follow(cluster)); Wire blocked = Wire.to(cluster.node(0).port())) {
+            String error = "(error) READONLY This cluster follows 127.0.0.1:1. Write there until 'granary take-over' has ended";
+            assertThat(client.ask("SET", KEY, "1")).isEqualTo(error);
+            assertThat(client.ask("EVAL", "return redis.call('SET', KEYS[1], '1')", "1", KEY)).contains("READONLY This cluster follows");
+            assertThat(client.ask("FLUSHALL")).isEqualTo(error);
+            assertThat(client.ask("MULTI")).isEqualTo("OK");
+            assertThat(client.ask("SET", KEY, "1")).isEqualTo(error);
+            assertThat(client.ask("EXEC")).startsWith("(error) EXECABORT");
+            assertThat(client.ask("FUNCTION", "LOAD", "#!lua name=followed\nredis.register_function('f', function() return 1 end)"))
+                    .isEqualTo("\"followed\"");
+            blocked.request("XREAD", "BLOCK", "0", "STREAMS", KEY, "$");
+            assertThat(blocked.isSilent(50)).isTrue();
+            assertThat(step(runner, 0, 1, "XADD " + KEY + " 1-1 field value")).isEqualTo("(integer) 2");
+            assertThat(blocked.reply()).contains("1-1");
+        }
+        end();
+        assertThat(client.ask("SET", KEY, "1")).isEqualTo("OK");
+        assertThat(client.ask("DEL", KEY)).isEqualTo("(integer) 1");
+    }
+
+    @Test
+    void keysExpireOnlyWhenTheSourceSaysSo() {
+        try (Runner runner = begin(follow(cluster))) {
+            assertThat(step(runner, 0, 1, "SET " + KEY + " 1 PXAT 1")).isEqualTo("(integer) 2");
+            assertThat(client.ask("GET", KEY)).isEqualTo("(nil)");
+            assertThat(step(runner, 1, 2, "INCR " + KEY)).isEqualTo("(integer) 3");
+            assertThat(step(runner, 2, 3, "PERSIST " + KEY)).isEqualTo("(integer) 4");
+            assertThat(client.ask("GET", KEY)).isEqualTo("\"2\"");
+        }
+        end();
+    }
+
+    @Test
+    void eachDatabaseIsOneOfTheSource() {
+        try (Runner runner = begin(follow(cluster))) {
+            assertThat(step(runner, 0, 1, "SET " + KEY + " zero")).isEqualTo("(integer) 2");
+            runner.wire().send("SELECT 3\r\n");
+            assertThat(step(runner, 1, 2, "SET " + KEY + " three")).isEqualTo("(integer) 3");
+            assertThat(step(runner, 2, 3, "APPEND " + KEY + " !")).isEqualTo("(integer) 4");
+            assertThat(step(runner, 3, 4, "MULTI\r\nSELECT 0\r\nAPPEND " + KEY + " ?\r\nEXEC")).isEqualTo("(integer) 5");
+            assertThat(step(runner, 4, 5, "APPEND " + KEY + " .")).isEqualTo("(integer) 6");
+            assertThat(client.ask("GET", KEY)).isEqualTo("\"zero?.\"");
+            runner.wire().send("SELECT 3\r\n");
+            assertThat(step(runner, 5, 6, "FLUSHDB")).isEqualTo("(integer) 7");
+            assertThat(client.ask("GET", KEY)).isEqualTo("\"zero?.\"");
+            runner.wire().send("SELECT 4\r\n");
+            assertThat(runner.wire().reply()).isEqualTo("(error) ERR DB index is out of range (the target has 4 databases)");
+        }
+        end();
+    }
+
+    @Test
+    void programsDoNotFindTheMarkers() {
+        try (Runner runner = begin(follow(cluster))) {
+            assertThat(step(runner, 0, 1, "SET " + KEY + " 1")).isEqualTo("(integer) 2");
+            assertThat(client.ask("KEYS", "*")).isEqualTo("1) \"" + KEY + "\"");
+            await().until(() -> client.ask("DBSIZE").equals("(integer) 1"));
+        }
+        end();
+        await().until(() -> client.ask("CLUSTER", "COUNTKEYSINSLOT", "0").equals("(integer) 0"));
+        assertThat(client.ask("DBSIZE")).isEqualTo("(integer) 0");
+    }
+
+    @Test
+    void aCopyThatIsGivenUpCanBeDeleted() {
+        try (Runner runner = begin(follow(cluster))) {
+            assertThat(step(runner, 0, 1, "MSET " + KEY + " 1 " + KEY + ":2 2")).isEqualTo("(integer) 2");
+            assertThat(client.ask("CLUSTER", "FOLLOW", "STOP", "DISCARD")).isEqualTo("OK");
+            assertThat(client.ask("KEYS", "*")).isEqualTo("(empty array)");
+            assertThat(step(runner, 1, 2, "SET " + KEY + " 1")).startsWith("(error) ENDED ");
+        }
+        assertThat(client.ask("SET", KEY, "1")).isEqualTo("OK");
+        assertThat(client.ask("DEL", KEY)).isEqualTo("(integer) 1");
+    }
+
+    /** The keys of the others go on to expire, because clients use them. */
+    @Test
+    void onlyTheCopyKeepsExpiredKeys() {
+        assertThat(client.ask("SET", KEY, "1", "PX", "300")).isEqualTo("OK");
+        assertThat(client.ask("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1", "STANDALONE", "2")).isEqualTo("OK");
+        assertThat(client.ask("SET", KEY + ":2", "1", "PX", "1")).isEqualTo("OK");
+        await().until(() -> client.ask("CLUSTER", "COUNTKEYSINSLOT", "0").equals("(integer) 0"));
+        end();
+    }
+
+    @Test
+    void onlyTheStandaloneServerThatFollowsRefusesWrites() {
+        assertThat(client.ask("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1", "STANDALONE", "1")).isEqualTo("OK");
+        try (Wire server = Wire.to(standalonePort); Runner runner = begin(FollowPlan.termAt(System.currentTimeMillis() + 1_000_000))) {
+            assertThat(client.ask("SET", KEY, "1")).isEqualTo("OK");
+            assertThat(server.ask("SET", "key", "1")).startsWith("(error) READONLY This server follows 127.0.0.1:1.");
+            assertThat(step(runner, 0, 1, "MSET a 1 b 2")).isEqualTo("(integer) 2");
+            assertThat(step(runner, 1, 2, "SWAPDB 0 15")).isEqualTo("(integer) 3");
+            assertThat(step(runner, 2, 3, "FLUSHDB")).isEqualTo("(integer) 4");
+            assertThat(server.ask("SELECT", "15")).isEqualTo("OK");
+            assertThat(server.ask("MGET", "a", "b")).isEqualTo("1) \"1\"\n2) \"2\"");
+            assertThat(step(runner, 3, 4, "FLUSHALL")).isEqualTo("(integer) 5");
+            assertThat(server.ask("DBSIZE")).isEqualTo("(integer) 0");
+        }
+        end();
+        assertThat(client.ask("GET", KEY)).isEqualTo("(nil)");
+    }
+
+    @Test
+    void aTargetWithKeysIsRefused() {
+        assertThat(client.ask("SET", KEY, "1")).isEqualTo("OK");
+        assertThat(client.ask("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1")).startsWith("(error) ERR The target has keys already");
+        assertThat(client.ask("DEL", KEY)).isEqualTo("(integer) 1");
+    }
+
+    @Test
+    void whatDoesNotBelongIntoAStepIsRefused() {
+        long term = follow(cluster);
+        for (String unit : new String[] {"SET other 1", "GET " + KEY, "EVAL return 0", "MSET " + KEY + " 1 other 2", "PUBLISH a b"}) {
+            try (Runner runner = begin(term)) {
+                assertThat(step(runner, 0, 1, unit)).as(unit).startsWith("(error) ERR ");
+            }
+        }
+        end();
+    }
+}

@@ -1,0 +1,310 @@
+package io.granary.node.features.following.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.granary.node.conformance.Patience;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.resp.Frame;
+import io.granary.slots.Slot;
+import io.granary.slots.SlotTags;
+import io.granary.slots.transcript.Connection;
+import io.granary.slots.transcript.NewerServer;
+import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.transcript.SampleValues;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A cluster follows another cluster, which has other shards. */
+@ExtendWith(Patience.class)
+class FollowClusterTest {
+
+    private static final Duration LONG = Duration.ofSeconds(90);
+    private static final String[] SHARED =
+        {"--cluster-shared", "users functions settings", "--enable-debug-command", "yes", "--cluster-node-timeout", "3000"};
+    private static final String[] CLUSTERED = {"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"};
+    private static final int KEYS = 300;
+    private static final int ROUNDS = 2;
+    private static final long PAUSE_NANOS = 5_000_000;
+    /** Some of them move. */
+    private static final List<Integer> SLOTS = List.of(0, 7, 300, 5000, 12_000);
+
+    /**
+     * Slots move to the other primary of the source and back, while clients write. The source copies nothing else again. Then the primary fails
+     * that has these slots.
+     */
+    @Test
+    void onlyTheSlotsThatMoveAreCopiedAgain() throws IOException {
+        try (EmbeddedCluster source = EmbeddedCluster.startWithReplicas(2, 1, SHARED); EmbeddedCluster target = EmbeddedCluster.start(1, SHARED)) {
+            write(source, "before");
+            follow(source.node(0).port(), target);
+            awaitEqual(source, target);
+            List<String> links = links(target);
+
+            try (Writers _ = new Writers(source)) {
+                for (int round = 0; round < ROUNDS; round++) {
+                    move(source, 0, 1);
+                    move(source, 1, 0);
+                }
+                move(source, 0, 1);
+            }
+            awaitEqual(source, target);
+            assertThat(links(target)).as("neither link has begun a new copy").isEqualTo(links);
+
+            EmbeddedNode failed = source.node(1);
+            EmbeddedNode replica = source.nodes().stream().filter(node -> failed.id().equals(node.view().myself().primary())).findFirst().orElseThrow();
+            try (Writers _ = new Writers(source)) {
+                failed.stop();
+                // two primaries cannot elect another one
+                try (Connection operator = Connection.to(replica.port())) {
+                    assertThat(operator.ask("CLUSTER", "FAILOVER", "TAKEOVER").text()).isEqualTo("OK");
+                }
+                await().atMost(LONG).until(() -> replica.view().isMine(0));
+            }
+            failed.start();
+            source.awaitOk();
+            write(source, "afterwards");
+            awaitEqual(source, target);
+        }
+    }
+
+    /** The node that follows the source fails while slots of the source move, so that another one has to go on. */
+    @Test
+    void theNextRunnerGoesOnWhileSlotsMove() throws IOException {
+        try (EmbeddedCluster source = EmbeddedCluster.start(2, SHARED); EmbeddedCluster target = EmbeddedCluster.startWithReplicas(3, 1, SHARED)) {
+            write(source, "before");
+            follow(source.node(0).port(), target);
+            awaitEqual(source, target);
+            try (Writers _ = new Writers(source)) {
+                for (int round = 0; round < ROUNDS; round++) {
+                    EmbeddedNode runner = target.nodes().stream().filter(node -> node.view().isMine(Target.CLUSTER_HOME)).findFirst().orElseThrow();
+                    move(source, round % 2, 1 - round % 2);
+                    runner.stop();
+                    await().atMost(LONG).until(() -> target.nodes().stream().filter(EmbeddedNode::isRunning)
+                            .anyMatch(node -> node.view().isMine(Target.CLUSTER_HOME)));
+                    runner.start();
+                    target.awaitOk();
+                }
+            }
+            awaitEqual(source, target);
+        }
+    }
+
+    @Test
+    void aPrimaryLosesAllSlotsAndGetsSomeBack() throws IOException {
+        try (EmbeddedCluster source = EmbeddedCluster.start(2, "--enable-debug-command", "yes", "--cluster-allow-replica-migration", "no");
+                EmbeddedCluster target = EmbeddedCluster.start(1, SHARED)) {
+            write(source, "before");
+            follow(source.node(0).port(), target);
+            awaitEqual(source, target);
+            try (Writers _ = new Writers(source)) {
+                move(source, 0, 1, Slot.COUNT / 2 - 1);
+                await().atMost(LONG).until(() -> links(target).size() == 1);
+                move(source, 1, 0);
+                await().atMost(LONG).until(() -> links(target).size() == 2);
+            }
+            awaitEqual(source, target);
+        }
+    }
+
+    private static void move(EmbeddedCluster cluster, int from, int to) throws IOException {
+        move(cluster, from, to, 300);
+    }
+
+    /** Moves the first slots from one node to another. */
+    private static void move(EmbeddedCluster cluster, int from, int to, int last) throws IOException {
+        EmbeddedNode target = cluster.node(to);
+        try (Connection owner = Connection.to(cluster.node(from).port())) {
+            // right after a move, the other nodes may not know the owner yet
+            await().atMost(LONG).untilAsserted(() -> assertThat(owner.ask(
+                    "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", Integer.toString(last), "NODE", target.id().hex()).text()).isEqualTo("OK"));
+            await().atMost(LONG).untilAsserted(() -> assertThat(target.view().isMine(0))
+                    .as("%s", owner.ask("CLUSTER", "GETSLOTMIGRATIONS")).isTrue());
+            // until it knows this, the old owner does not take the slots back
+            await().atMost(LONG).untilAsserted(() -> assertThat(owner.ask("CLUSTER", "GETSLOTMIGRATIONS").items().getFirst().toString())
+                    .contains("success"));
+        }
+    }
+
+    /** The name and the number of keys of the copy of each link. */
+    private static List<String> links(EmbeddedCluster target) throws IOException {
+        try (Connection node = Connection.to(target.node(0).port())) {
+            return Pattern.compile("\"link\":\"([^\"]+)\".*?\"keys\":\\d+").matcher(node.ask("CLUSTER", "FOLLOW", "STATUS").text())
+                    .results().map(found -> found.group(1) + found.group().replaceAll(".*\"keys\"", "")).toList();
+        }
+    }
+
+    /** Clients that append numbers to lists in slots that move and in others, until it is closed. */
+    private static final class Writers implements AutoCloseable {
+
+        private final EmbeddedCluster cluster;
+        private final List<Thread> threads = new ArrayList<>();
+        private volatile boolean closed;
+
+        Writers(EmbeddedCluster cluster) {
+            this.cluster = cluster;
+            for (int slot : SLOTS) {
+                threads.add(Thread.ofPlatform().daemon().start(() -> write("{" + new SlotTags().of(slot) + "}")));
+            }
+        }
+
+        private void write(String tag) {
+            for (int i = 0; !closed; i++) {
+                for (EmbeddedNode node : cluster.nodes()) {
+                    if (!node.isRunning() || !node.view().isMine(Slot.of(tag.getBytes(StandardCharsets.US_ASCII)))) {
+                        continue;
+                    }
+                    try (Connection connection = Connection.to(node.port())) {
+                        for (int change = 0; change < 20; change++, i++) {
+                            connection.ask("RPUSH", tag + "list", Integer.toString(i));
+                            connection.ask("SET", tag + "new:" + i % 50, Integer.toString(i), "PX", Integer.toString(1 + i % 7 * 300));
+                            connection.ask("SMOVE", tag + "one", tag + "other", Integer.toString(i % 10));
+                            connection.ask("SADD", tag + "one", Integer.toString(i % 10), Integer.toString(i % 7));
+                        }
+                    } catch (IOException | UncheckedIOException _) {
+                        // the node has failed
+                    }
+                    LockSupport.parkNanos(PAUSE_NANOS);
+                }
+            }
+        }
+
+        @Override
+        public void close() {
+            closed = true;
+            for (Thread thread : threads) {
+                try {
+                    thread.join();
+                } catch (InterruptedException _) {
+                    Thread.currentThread().interrupt();
+                }
+            }
+        }
+    }
+
+    private static void follow(int port, EmbeddedCluster target) throws IOException {
+        try (Connection node = Connection.to(target.node(0).port())) {
+            Frame answer = node.ask("CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(port));
+            assertThat(answer.isError()).as("%s", answer).isFalse();
+        }
+    }
+
+    @Test
+    void aClusterOfRedisIsFollowed() throws IOException {
+        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
+        try (RedisServer one = RedisServer.start(CLUSTERED); RedisServer other = RedisServer.start(CLUSTERED);
+                EmbeddedCluster target = EmbeddedCluster.start(1, SHARED)) {
+            List<RedisServer> source = form(one, other);
+            write(source, "before");
+            follow(one.port(), target);
+            write(source, "behind");
+            awaitEqual(source, target);
+        }
+    }
+
+    /** These servers move slots with all their data, and each of them tells its replicas of the move in its own way. */
+    @ParameterizedTest
+    @EnumSource
+    void aClusterOfNewerServersMovesItsSlots(NewerServer program) throws IOException {
+        try (RedisServer one = program.start(CLUSTERED); RedisServer other = program.start(CLUSTERED);
+                EmbeddedCluster target = EmbeddedCluster.start(1, SHARED)) {
+            List<RedisServer> source = form(one, other);
+            write(source, "before");
+            follow(one.port(), target);
+            awaitEqual(source, target);
+            Frame begun = program == NewerServer.REDIS
+                    ? other.ask("CLUSTER", "MIGRATION", "IMPORT", "0", "5000")
+                    : one.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "5000", "NODE", other.ask("CLUSTER", "MYID").text());
+            assertThat(begun.isError()).as("%s", begun).isFalse();
+            await().atMost(LONG).until(() -> {
+                write(source, "meanwhile");
+                return !other.ask("EXISTS", "{" + new SlotTags().of(0) + "}").isError();
+            });
+            write(source, "behind");
+            awaitEqual(source, target);
+        }
+    }
+
+    /** Makes a cluster in which each server has half of the slots. */
+    private static List<RedisServer> form(RedisServer one, RedisServer other) {
+        one.ask("CLUSTER", "ADDSLOTSRANGE", "0", "8191");
+        other.ask("CLUSTER", "ADDSLOTSRANGE", "8192", "16383");
+        one.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(other.port()));
+        List<RedisServer> both = List.of(one, other);
+        for (RedisServer each : both) {
+            await().until(() -> each.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));
+        }
+        return both;
+    }
+
+    private static void awaitEqual(List<RedisServer> source, EmbeddedCluster target) throws IOException {
+        try (Connection node = Connection.to(target.node(0).port())) {
+            await().atMost(LONG).untilAsserted(() -> {
+                Map<String, String> expected = new TreeMap<>();
+                source.forEach(each -> expected.putAll(SampleValues.digests(each.connection())));
+                assertThat(digests(target)).as("%s", node.ask("CLUSTER", "FOLLOW", "STATUS").text()).isEqualTo(expected).isNotEmpty();
+            });
+        }
+    }
+
+    /** Writes each key at its owner. The other one refuses it. */
+    private static void write(List<RedisServer> source, String value) {
+        for (int i = 0; i < KEYS; i++) {
+            for (RedisServer each : source) {
+                each.ask("RPUSH", "key:" + i, value);
+            }
+        }
+    }
+
+    private static void write(EmbeddedCluster cluster, String value) throws IOException {
+        for (EmbeddedNode node : cluster.nodes()) {
+            try (Connection connection = Connection.to(node.port())) {
+                for (int i = 0; i < KEYS; i++) {
+                    String key = "key:" + i;
+                    if (node.view().isMine(Slot.of(key.getBytes(StandardCharsets.US_ASCII)))) {
+                        connection.ask("RPUSH", key, value);
+                    }
+                }
+            }
+        }
+    }
+
+    /** Waits until the digests of all keys are equal. */
+    private static void awaitEqual(EmbeddedCluster source, EmbeddedCluster target) throws IOException {
+        try (Connection node = Connection.to(target.node(0).port())) {
+            await().atMost(LONG).untilAsserted(() -> {
+                Map<String, String> missing = digests(source);
+                Map<String, String> wrong = digests(target);
+                Map<String, String> equal = new TreeMap<>(missing);
+                equal.entrySet().retainAll(wrong.entrySet());
+                missing.entrySet().removeAll(equal.entrySet());
+                wrong.entrySet().removeAll(equal.entrySet());
+                assertThat(wrong).as("%s", node.ask("CLUSTER", "FOLLOW", "STATUS").text()).isEqualTo(missing);
+            });
+        }
+    }
+
+    private static Map<String, String> digests(EmbeddedCluster cluster) throws IOException {
+        Map<String, String> digests = new TreeMap<>();
+        for (EmbeddedNode node : cluster.nodes().stream().filter(each -> each.view().myself().isPrimary()).toList()) {
+            try (Connection connection = Connection.to(node.port())) {
+                digests.putAll(SampleValues.digests(connection));
+            }
+        }
+        return digests;
+    }
+}

@@ -1,0 +1,101 @@
+package io.granary.node.features.following.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.granary.node.conformance.Patience;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.slots.SlotTags;
+import io.granary.slots.transcript.Connection;
+import io.granary.slots.transcript.RedisServer;
+import java.io.IOException;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Another node becomes the runner at the end of a take-over. */
+@ExtendWith(Patience.class)
+class NextRunnerTest {
+
+    private static final Duration LONG = Duration.ofSeconds(90);
+    private static final String REPLICAS = "min-replicas-to-write";
+    private static final String KEY = "{" + new SlotTags().of(Target.CLUSTER_HOME) + "}new";
+
+    @Test
+    void itUndoesOrKeepsWhatTheLastOneHasBegun() throws IOException {
+        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
+        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
+            source.ask("SET", "before", "value");
+            EmbeddedNode first = runner(cluster);
+            refuseWrites(source);
+            ask(first, "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source.port()));
+            awaitWrites(source);
+            awaitCopy(first);
+
+            // each runner has begun to take over when the other one follows it
+            refuseWrites(source);
+            handOver(cluster);
+            awaitWrites(source);
+            refuseWrites(source);
+            handOver(cluster);
+            assertThat(runner(cluster)).isSameAs(first);
+            awaitWrites(source);
+
+            // only the node that fails knows that the cluster has taken over, and a client has written there
+            awaitCopy(first);
+            String copies = fact(source, "sync_full");
+            ask(first, "CLUSTER", "FOLLOW", "END");
+            // WAIT waits only for the writes of its own connection
+            try (Connection client = Connection.to(first.port())) {
+                assertThat(client.ask("SET", KEY, "value").text()).isEqualTo("OK");
+                assertThat(client.ask("WAIT", "1", "20000").text()).isEqualTo("1");
+            }
+            first.stop();
+            await().atMost(LONG).until(() -> cluster.nodes().stream().anyMatch(node -> node.isRunning() && node.view().isMine(Target.CLUSTER_HOME)));
+            first.start();
+            cluster.awaitOk();
+            await().atMost(LONG).until(() -> ask(runner(cluster), "CLUSTER", "FOLLOW", "STATUS").contains("\"ended\""));
+            assertThat(ask(runner(cluster), "GET", KEY)).isEqualTo("value");
+            assertThat(fact(source, "sync_full")).isEqualTo(copies);
+        }
+    }
+
+    private static EmbeddedNode runner(EmbeddedCluster cluster) {
+        return cluster.nodes().stream().filter(node -> node.view().isMine(Target.CLUSTER_HOME)).findFirst().orElseThrow();
+    }
+
+    /** The replica of the runner takes its place. */
+    private static void handOver(EmbeddedCluster cluster) throws IOException {
+        EmbeddedNode before = runner(cluster);
+        EmbeddedNode replica = cluster.nodes().stream().filter(node -> before.id().equals(node.view().myself().primary())).findFirst().orElseThrow();
+        ask(replica, "CLUSTER", "FAILOVER");
+        await().atMost(LONG).until(() -> replica.view().isMine(Target.CLUSTER_HOME) && !before.view().isMine(Target.CLUSTER_HOME));
+        cluster.awaitOk();
+    }
+
+    /** The source refuses writes, as after a take-over that was interrupted. */
+    private static void refuseWrites(RedisServer source) {
+        source.ask("CONFIG", "SET", REPLICAS, "1000000");
+    }
+
+    private static void awaitWrites(RedisServer source) {
+        await().atMost(LONG).until(() -> source.ask("CONFIG", "GET", REPLICAS).items().getLast().text().equals("0"));
+    }
+
+    /** A take-over begins only when the copy is complete. Until then, another runner would begin a new copy, which deletes all keys. */
+    private static void awaitCopy(EmbeddedNode runner) {
+        await().atMost(LONG).until(() -> ask(runner, "CLUSTER", "FOLLOW", "STATUS").contains("\"phase\":\"following\",\"keys\""));
+    }
+
+    private static String fact(RedisServer source, String name) {
+        return SourceServers.facts(source.ask("INFO", "stats").text()).getOrDefault(name, "");
+    }
+
+    private static String ask(EmbeddedNode node, String... request) throws IOException {
+        try (Connection connection = Connection.to(node.port())) {
+            return connection.ask(request).text();
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.granary.node.features.following.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ReceivedLogTest {
+
+    /** More than one file holds. */
+    private static final int PIECE_BYTES = 40 << 20;
+
+    @TempDir
+    private Path folder;
+
+    @Test
+    void whatHasArrivedCanBeReadFromEachOffset() throws IOException {
+        try (ReceivedLog log = new ReceivedLog(folder, 1000, new Signal())) {
+            log.append(ByteBuffer.wrap(new byte[] {1, 2, 3, 4}));
+            ByteBuffer read = ByteBuffer.allocate(10);
+            assertThat(log.read(1002, read)).isEqualTo(2);
+            assertThat(read.flip()).isEqualTo(ByteBuffer.wrap(new byte[] {3, 4}));
+            assertThat(log.read(1004, read.clear())).as("the end").isZero();
+            assertThat(log.end()).isEqualTo(1004);
+        }
+    }
+
+    @Test
+    void filesThatAreNoLongerNeededAreDeleted() throws IOException {
+        try (ReceivedLog log = new ReceivedLog(folder, 0, new Signal())) {
+            for (int i = 0; i < 4; i++) {
+                log.append(ByteBuffer.allocate(PIECE_BYTES));
+            }
+            assertThat(files()).isEqualTo(2);
+            log.deleteTo(PIECE_BYTES);
+            assertThat(files()).as("the offset is in the first file").isEqualTo(2);
+            log.deleteTo(3L * PIECE_BYTES);
+            assertThat(files()).isEqualTo(1);
+            assertThat(log.read(3L * PIECE_BYTES, ByteBuffer.allocate(10))).isEqualTo(10);
+            assertThatThrownBy(() -> log.read(0, ByteBuffer.allocate(10))).hasMessageContaining("deleted");
+        }
+        assertThat(files()).isZero();
+    }
+
+    private long files() throws IOException {
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.count();
+        }
+    }
+}

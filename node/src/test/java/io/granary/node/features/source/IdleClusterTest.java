@@ -1,0 +1,39 @@
+package io.granary.node.features.source;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.gossip.NodeId;
+import io.granary.node.conformance.Wire;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.slots.Slot;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A source of a cluster in which no client writes. */
+final class IdleClusterTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    /** The write lease of a primary rests when no client has written for five seconds, but the changes for the source need it. */
+    @Test
+    void aSourceThatComesBackGetsTheLastChanges(@TempDir Path folder) {
+        try (WebService service = new WebService();
+                EmbeddedCluster cluster = EmbeddedCluster.start(
+                        3, SourceFile.in(folder, "source changes change:* " + service.url() + "{1} write behind"))) {
+            NodeId owner = cluster.node(0).view().owner(Slot.of("change:late".getBytes(StandardCharsets.US_ASCII))).id();
+            int port = cluster.nodes().stream().filter(node -> node.id().equals(owner)).mapToInt(EmbeddedNode::port).findFirst().orElseThrow();
+            service.status(503);
+            try (Wire client = Wire.to(port)) {
+                assertThat(client.ask("SET", "change:late", "7")).isEqualTo("OK");
+                await().atMost(PATIENCE).until(() -> client.ask("INFO", "lease").contains("write_lease_remaining_ms:0"));
+            }
+            service.status(0);
+            await().atMost(PATIENCE).until(() -> "7".equals(service.rows().get("late")));
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package io.granary.node.features.source;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** MariaDB or MySQL. Their servers differ in the way in which the files of a new one are made. */
+final class MySqlServer extends DatabaseServer {
+
+    /** The longest statement that the server takes. */
+    static final int PACKET_BYTES = 1 << 20;
+
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    private final String program;
+    private final String scheme;
+    private final Path folder;
+    private @Nullable Process process;
+
+    private MySqlServer(String program, String scheme) throws IOException {
+        this.program = program;
+        this.scheme = scheme;
+        folder = Files.createTempDirectory("granary-mysql");
+        Files.writeString(folder.resolve("init.sql"), """
+                create database if not exists shop character set utf8mb4;
+                create user if not exists %s identified by '%s';
+                grant all on *.* to %s;
+                """.formatted(USER, PASSWORD, USER));
+    }
+
+    /** Starts MariaDB. The test is skipped if it is not installed. */
+    static MySqlServer mariaDb() {
+        // mariadb-install-db calls my_print_defaults, which Debian has in mariadb-client-core
+        assumeTrue(isInstalled("mariadbd") && isInstalled("mariadb-install-db") && isInstalled("my_print_defaults"), "MariaDB is not installed");
+        return create("mariadbd", "jdbc:mariadb", List.of("mariadb-install-db", "--no-defaults", "--skip-test-db"));
+    }
+
+    /** Starts MySQL. The test is skipped if it is not installed: on Debian, {@code mysqld} is MariaDB. */
+    static MySqlServer mySql() {
+        String program = System.getProperty("granary.mysqld", "mysqld");
+        assumeTrue(isInstalled(program) && !run(List.of(program, "--version")).contains("MariaDB"), "MySQL is not installed");
+        return create(program, "jdbc:mysql", List.of(program, "--no-defaults", "--initialize-insecure"));
+    }
+
+    private static boolean isInstalled(String program) {
+        for (String path : (System.getenv("PATH") + ":/usr/sbin").split(":")) {
+            if (Files.isExecutable(Path.of(path).resolve(program))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static MySqlServer create(String program, String scheme, List<String> initialization) {
+        try {
+            MySqlServer server = new MySqlServer(program, scheme);
+            Runtime.getRuntime().addShutdownHook(new Thread(server::remove));
+            List<String> words = new ArrayList<>(initialization);
+            words.addAll(List.of("--datadir=" + server.folder + "/data", "--user=" + System.getProperty("user.name")));
+            run(words);
+            server.start();
+            return server;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    void start() {
+        try {
+            process = new ProcessBuilder(
+                    program, "--no-defaults", "--datadir=" + folder + "/data", "--user=" + System.getProperty("user.name"),
+                    "--port=" + port(), "--bind-address=127.0.0.1", "--socket=" + folder + "/socket", "--pid-file=" + folder + "/pid",
+                    "--secure-file-priv=", "--skip-name-resolve", "--init-file=" + folder + "/init.sql", "--innodb-buffer-pool-size=32M",
+                    "--innodb-flush-log-at-trx-commit=0", "--max-allowed-packet=" + PACKET_BYTES, "--skip-log-bin", "--loose-mysqlx=OFF")
+                    .redirectErrorStream(true).redirectOutput(folder.resolve("log").toFile()).start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        await().atMost(PATIENCE).until(this::answers);
+    }
+
+    private boolean answers() throws IOException {
+        assertThat(process.isAlive()).as(() -> log()).isTrue();
+        try {
+            connect().close();
+            return true;
+        } catch (SQLException _) {
+            return false;
+        }
+    }
+
+    private String log() {
+        try {
+            return Files.readString(folder.resolve("log"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    void stop() {
+        process.destroyForcibly();
+        try {
+            process.waitFor();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private void remove() {
+        if (process != null) {
+            stop();
+        }
+        run(List.of("rm", "-rf", folder.toString()));
+    }
+
+    @Override
+    String url(int ofPort) {
+        return scheme + "://127.0.0.1:" + ofPort + "/shop";
+    }
+}

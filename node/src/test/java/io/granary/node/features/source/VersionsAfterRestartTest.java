@@ -1,0 +1,56 @@
+package io.granary.node.features.source;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.conformance.TestNode;
+import io.granary.node.conformance.Wire;
+import io.granary.node.system.Clock;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The versions of changes after a restart with a clock that was set back. */
+final class VersionsAfterRestartTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final long DAY_MS = 24 * 3600 * 1000L;
+
+    /** The clock of the machine, moved by some time. */
+    private record Moved(long byMs) implements Clock {
+
+        @Override
+        public long unixMs() {
+            return SYSTEM.unixMs() + byMs;
+        }
+
+        @Override
+        public long nanos() {
+            return SYSTEM.nanos();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"no, SAVE", "yes, PING", "yes, BGREWRITEAOF"})
+    void aChangeAfterTheRestartIsNewer(String appendOnly, String command, @TempDir Path folder) {
+        try (WebService service = new WebService()) {
+            List<String> directives = new ArrayList<>(List.of(
+                    SourceFile.in(folder, "source late late:* " + service.url() + "{1} write behind timeout 60")));
+            directives.addAll(List.of("--dir", folder.toString(), "--appendonly", appendOnly, "--save", ""));
+            for (int run = 0; run < 3; run++) {
+                String value = "run " + run;
+                try (TestNode node = TestNode.startAt(new Moved(-run * DAY_MS), directives.toArray(String[]::new)); Wire client = Wire.to(node)) {
+                    assertThat(client.ask("SET", "late:a", value)).isEqualTo("OK");
+                    await().atMost(PATIENCE).untilAsserted(() -> assertThat(service.rows()).containsEntry("a", value));
+                    assertThat(client.ask("SOURCE", "FLUSH", "late")).isEqualTo("OK");
+                    client.ask(command);
+                    await().atMost(PATIENCE).until(() -> client.ask("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+                }
+            }
+        }
+    }
+}
