@@ -1,6 +1,7 @@
 package io.granary.slots.transcript;
 
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -61,7 +62,7 @@ public final class RedisServer implements AutoCloseable {
     public static RedisServer run(String program, String... directives) {
         for (int attempt = 1; ; attempt++) {
             try {
-                return startOn(FreePorts.next(), program, directives);
+                return startOn(FreePorts.next(), Programs.find(program).toString(), directives);
             } catch (IOException e) {
                 // another process may have taken the port in the meantime
                 if (attempt == STARTS_MAX) {
