@@ -6,16 +6,18 @@ package io.granary.slots.command;
  * if all its replicas know it.
  *
  * <p>Each release has one level. A new command that the replication log contains, and a new type or format of values, have the
- * level of the next release ({@link #LATEST}). After a release, add a level at the end. Never change the number of a released level,
- * because replicas announce it.
+ * level of the next release ({@link #LATEST}). After a release, add a level at the end, and raise the version in the poms. Never change
+ * the number of a released level, because replicas announce it.
  */
 public enum FeatureLevel {
     /** Redis 7.4. The first two releases announce no level, and so do redis-server and Valkey. */
     BASE(0),
     /** The third release: the newer types, the databases of standalone servers, and limits and expiries of members. */
     RELEASE_3(15),
-    /** The next release. */
-    RELEASE_4(16);
+    /** The fourth release, the last one with the version 0.1.0. */
+    RELEASE_4(16),
+    /** Version 0.2.0. */
+    RELEASE_5(17);
 
     private static final FeatureLevel[] ALL = values();
 
