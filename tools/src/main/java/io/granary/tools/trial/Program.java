@@ -11,8 +11,6 @@ import java.util.List;
  */
 public record Program(String name, List<String> words) {
 
-    public static final Program REDIS = new Program("redis-server", List.of("redis-server"));
-
     /** Granary, started by its launcher. */
     public static Program granary(Path launcher) {
         return new Program("granary", List.of(launcher.toString()));

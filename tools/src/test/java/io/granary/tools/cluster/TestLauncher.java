@@ -1,14 +1,13 @@
 package io.granary.tools.cluster;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /**
- * A launcher of nodes. If the system property {@code granary.dist} names a distribution, as in the build behind the packaging, the
+ * A launcher of nodes. If the system property {@code granary.dist} names a distribution, as in the build, the
  * launcher is that of the distribution. Otherwise it starts the classes under test.
  */
 public final class TestLauncher {
@@ -30,11 +29,9 @@ public final class TestLauncher {
                 """.formatted(System.getProperty("java.home"), System.getProperty("java.class.path")));
     }
 
-    /** Writes a script that starts nodes of the last release, from the distribution that {@code granary.released} names. */
+    /** Writes a script that starts nodes of the last release. */
     public static Path ofLastRelease(Path folder) throws IOException {
-        String distribution = System.getProperty("granary.released");
-        assumeTrue(distribution != null, "-Dgranary.released names no distribution of the last release (CONTRIBUTING.md)");
-        return write(folder.resolve("released-server"), scriptFor(distribution));
+        return write(folder.resolve("released-server"), scriptFor(Programs.lastRelease().toString()));
     }
 
     private static String scriptFor(String distribution) {

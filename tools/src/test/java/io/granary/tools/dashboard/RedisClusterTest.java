@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
-import io.granary.tools.trial.Program;
 import io.granary.tools.trial.RedisTools;
 import io.granary.tools.trial.TrialCluster;
 import io.granary.tools.trial.TrialNode;
@@ -27,9 +26,8 @@ class RedisClusterTest {
 
     @Test
     void aPausedPrimaryIsReportedAndReplaced(@TempDir Path folder) throws IOException, InterruptedException {
-        RedisTools.assumeInstalled();
         try (TrialCluster cluster = TrialCluster.start(
-                Collections.nCopies(NODES, Program.REDIS), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS)) {
+                Collections.nCopies(NODES, RedisTools.server()), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS)) {
             TrialNode primary = cluster.nodes().getFirst();
             String address = primary.address().toString();
             TrialNode other = cluster.nodes().get(1);

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedNode;
-import io.granary.tools.trial.RedisTools;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,7 +12,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,11 +28,6 @@ class FollowTest {
 
     @TempDir
     private Path folder;
-
-    @BeforeAll
-    static void findRedis() {
-        RedisTools.assumeInstalled();
-    }
 
     private Move move(int standaloneServer, boolean replicas, int keys, long paceNanos, String... directives) throws IOException {
         System.out.println("seed " + seed);

@@ -2,12 +2,10 @@ package io.granary.tools.following;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.tools.trial.RedisTools;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,11 +21,6 @@ class FollowThroughBreaksTest {
 
     @TempDir
     private Path folder;
-
-    @BeforeAll
-    static void findRedis() {
-        RedisTools.assumeInstalled();
-    }
 
     @Test
     void everythingIsEqualAfterBreaksOfTheSnapshotTheLineAndTheSource() throws IOException {

@@ -10,7 +10,6 @@ import io.granary.node.tls.TestCertificates;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.granary.Run;
-import io.granary.tools.trial.Program;
 import io.granary.tools.trial.RedisTools;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
@@ -37,7 +36,6 @@ class FollowWithTlsTest {
 
     @BeforeAll
     static void issueCertificates() {
-        RedisTools.assumeInstalled();
         certificates = TestCertificates.in(folder);
     }
 
@@ -51,7 +49,7 @@ class FollowWithTlsTest {
         List<String> directives = new ArrayList<>(certificates.directives());
         directives.addAll(List.of("--tls-port", Integer.toString(port + 1), "--tls-auth-clients", clientCertificates, "--save", "",
                 "--repl-diskless-sync-delay", "0"));
-        TrialNode server = new TrialNode(Program.REDIS, port, folder.resolve("old" + port), directives);
+        TrialNode server = new TrialNode(RedisTools.server(), port, folder.resolve("old" + port), directives);
         server.start();
         await().atMost(PATIENCE).ignoreExceptions().until(() -> server.ask("PING").equals("PONG"));
         server.ask("ACL", "SETUSER", "mover", "on", ">secret", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi", "+exec");

@@ -9,7 +9,7 @@ import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.granary.Run;
-import io.granary.tools.trial.Program;
+import io.granary.tools.trial.RedisTools;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.net.Socket;
@@ -62,7 +62,7 @@ final class Move implements AutoCloseable {
     private static TrialNode redis(int port, Path folder, String... directives) throws IOException {
         List<String> all = new ArrayList<>(List.of("--save", "", "--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0"));
         all.addAll(List.of(directives));
-        TrialNode node = new TrialNode(Program.REDIS, port, folder, all);
+        TrialNode node = new TrialNode(RedisTools.server(), port, folder, all);
         node.start();
         await().atMost(PATIENCE).ignoreExceptions().until(() -> node.ask("PING").equals("PONG"));
         return node;

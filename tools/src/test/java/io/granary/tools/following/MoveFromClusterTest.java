@@ -33,9 +33,8 @@ class MoveFromClusterTest {
 
     @Test
     void allWritesArriveOnceWhileTheOldClusterMovesSlotsAndFailsOver() throws IOException {
-        RedisTools.assumeInstalled();
         System.out.println("seed " + seed);
-        try (ClusterMove move = new ClusterMove(folder, Program.REDIS, 0)) {
+        try (ClusterMove move = new ClusterMove(folder, RedisTools.server(), 0)) {
             move.fill(KEYS);
             move.startWriters(seed, PACE_NANOS);
             move.follow();

@@ -9,7 +9,6 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.slots.Slot;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.SampleValues;
-import io.granary.tools.trial.Program;
 import io.granary.tools.trial.RedisTools;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
@@ -110,7 +109,6 @@ class EveryValueInBackupTest extends EmbeddedStories {
     /** The other keys are restored, whether they come before or behind the refused one. */
     @Test
     void aKeyThatRedisDoesNotKnowIsNamed(@TempDir Path folder) throws IOException {
-        RedisTools.assumeInstalled();
         cluster = EmbeddedCluster.start(1);
         tell(0, "JSON.SET", "document", "$", "17");
         tell(0, "RPUSH", "limited", "a", "b");
@@ -119,7 +117,8 @@ class EveryValueInBackupTest extends EmbeddedStories {
             tell(0, "SET", "key:" + i, "value");
         }
         Run.expecting(0, "backup", cluster.node(0).address(), folder.toString());
-        TrialNode redis = new TrialNode(Program.REDIS, NodePorts.next(), folder.resolve("redis"), List.of("--save", "", "--cluster-enabled", "yes"));
+        TrialNode redis = new TrialNode(RedisTools.server(), NodePorts.next(), folder.resolve("redis"),
+                List.of("--save", "", "--cluster-enabled", "yes"));
         redis.start();
         try {
             await().ignoreExceptions().until(() -> redis.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383").equals("OK"));

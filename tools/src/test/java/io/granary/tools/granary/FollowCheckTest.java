@@ -9,7 +9,6 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
-import io.granary.tools.trial.Program;
 import io.granary.tools.trial.RedisTools;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
@@ -34,7 +33,6 @@ class FollowCheckTest {
 
     @BeforeAll
     static void start() {
-        RedisTools.assumeInstalled();
         cluster = EmbeddedCluster.start(2);
         any = cluster.node(0).address();
     }
@@ -47,7 +45,7 @@ class FollowCheckTest {
     }
 
     private static TrialNode server(Path folder, String... directives) throws IOException {
-        TrialNode server = new TrialNode(Program.REDIS, NodePorts.next(), folder, List.of(directives));
+        TrialNode server = new TrialNode(RedisTools.server(), NodePorts.next(), folder, List.of(directives));
         server.start();
         await().ignoreExceptions().until(() -> server.ask("PING").equals("PONG"));
         return server;

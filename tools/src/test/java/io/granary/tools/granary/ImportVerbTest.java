@@ -14,7 +14,6 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
-import io.granary.tools.trial.Program;
 import io.granary.tools.trial.RedisTools;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
@@ -46,10 +45,9 @@ class ImportVerbTest {
 
     @BeforeEach
     void start(@TempDir Path folder) throws IOException {
-        RedisTools.assumeInstalled();
         cluster = CLUSTER.get();
         any = cluster.node(0).address();
-        source = new TrialNode(Program.REDIS, NodePorts.next(), folder, List.of("--save", ""));
+        source = new TrialNode(RedisTools.server(), NodePorts.next(), folder, List.of("--save", ""));
         source.start();
         await().ignoreExceptions().until(() -> source.ask("PING").equals("PONG"));
         try (Connection connection = Connection.open(source.address(), TIMEOUT_MS)) {

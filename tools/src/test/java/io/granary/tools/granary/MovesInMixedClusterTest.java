@@ -19,9 +19,8 @@ final class MovesInMixedClusterTest extends MoveStories {
 
     @Override
     FourPrimaries start() throws IOException {
-        RedisTools.assumeInstalled();
         Program granary = Program.granary(TestLauncher.writeTo(folder));
-        List<Program> programs = List.of(granary, Program.REDIS, Program.REDIS, granary);
+        List<Program> programs = List.of(granary, RedisTools.server(), RedisTools.server(), granary);
         return FourPrimaries.of(TrialCluster.startUnformed(
                 programs, NodePorts.next(programs.size()), folder, NODE_TIMEOUT_MS, FourPrimaries.DIRECTIVES));
     }

@@ -12,7 +12,6 @@ import io.granary.tools.cluster.ConfigEpochs;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.NodeReport;
-import io.granary.tools.trial.Program;
 import io.granary.tools.trial.RedisTools;
 import io.granary.tools.trial.TrialCluster;
 import io.granary.tools.trial.TrialNode;
@@ -34,8 +33,7 @@ final class MovesInRedisTest extends RebalanceStories {
 
     @Override
     FourPrimaries start() throws IOException {
-        RedisTools.assumeInstalled();
-        TrialCluster cluster = TrialCluster.startUnformed(Collections.nCopies(NODES, Program.REDIS),
+        TrialCluster cluster = TrialCluster.startUnformed(Collections.nCopies(NODES, RedisTools.server()),
                 NodePorts.next(NODES), folder, NODE_TIMEOUT_MS, FourPrimaries.DIRECTIVES);
         for (TrialNode node : cluster.nodes()) {
             node.ask("ACL", "SETUSER", "default", "-cluster|addslotsrange");   // which is new in Redis 7.0

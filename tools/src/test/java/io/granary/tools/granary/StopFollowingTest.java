@@ -7,7 +7,6 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
-import io.granary.tools.trial.Program;
 import io.granary.tools.trial.RedisTools;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
@@ -32,10 +31,9 @@ class StopFollowingTest {
 
     @BeforeEach
     void follow() throws IOException {
-        RedisTools.assumeInstalled();
         cluster = EmbeddedCluster.start(1);
         any = cluster.node(0).address();
-        old = new TrialNode(Program.REDIS, NodePorts.next(), folder, List.of("--repl-diskless-sync-delay", "0"));
+        old = new TrialNode(RedisTools.server(), NodePorts.next(), folder, List.of("--repl-diskless-sync-delay", "0"));
         old.start();
         await().ignoreExceptions().until(() -> old.ask("SET", "key", "value").equals("OK"));
         Run.expecting(0, "follow", old.address().toString(), any);

@@ -151,7 +151,6 @@ class ClassicMoveStoriesTest extends ThreeShards {
     }
 
     private void dies(Victim victim, String moment, Moment waited) throws IOException {
-        RedisTools.assumeInstalled();
         TrialNode from = cluster.ownerOf(giver);
         TrialNode to = cluster.ownerOf(taker);
         List<Integer> slots = lowestSlots(from);
@@ -271,7 +270,6 @@ class ClassicMoveStoriesTest extends ThreeShards {
     @Test
     @Order(3)
     void anOpenSlotStaysOpenWhenEitherSideIsHandedOver() throws IOException {
-        RedisTools.assumeInstalled();
         TrialNode from = cluster.ownerOf(giver);
         TrialNode to = cluster.ownerOf(taker);
         int slot = lowestSlots(from).getFirst();

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stories of one cluster of real processes: started before the first of them, ended behind the last. */
-@Tag("distribution")
+/** Stories of one cluster of real processes: started before the first of them, ended after the last. */
+@Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class ClusterStories {
 

@@ -33,8 +33,8 @@ class MixedStoriesTest extends ClusterStories {
 
     @Override
     protected TrialCluster start(Program granary) throws IOException {
-        RedisTools.assumeInstalled();
-        List<Program> programs = List.of(Program.REDIS, granary, Program.REDIS, granary, Program.REDIS, granary);
+        Program server = RedisTools.server();
+        List<Program> programs = List.of(server, granary, server, granary, server, granary);
         return TrialCluster.start(
                 programs, NodePorts.next(programs.size()), folder, NODE_TIMEOUT_MS, "--enable-debug-command", "yes");
     }
@@ -123,7 +123,7 @@ class MixedStoriesTest extends ClusterStories {
         TrialNode target = ledByUs(ours);
         new SlotOwners(cluster).awaitAgreement();
         TrialNode replica = cluster.replicaOf(target);
-        assertThat(replica.program()).isEqualTo(Program.REDIS);
+        assertThat(replica.program()).isEqualTo(RedisTools.server());
         int slot = TrialCluster.view(source).stream().filter(NodeEntry::myself).findFirst().orElseThrow()
                 .slots().getFirst().first();
         String key = Tally.tagOf(slot);
@@ -141,7 +141,7 @@ class MixedStoriesTest extends ClusterStories {
     /** The node of ours in a shard, which leads it from now on. */
     private TrialNode ledByUs(TrialNode any) throws IOException {
         TrialNode leader = cluster.ownerOf(any);
-        if (leader.program().equals(Program.REDIS)) {
+        if (leader.program().equals(RedisTools.server())) {
             leader = cluster.replicaOf(leader);
             Trials.handOver(leader);
             cluster.awaitSettled();

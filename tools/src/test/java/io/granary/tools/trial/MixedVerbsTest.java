@@ -34,9 +34,8 @@ class MixedVerbsTest extends ClusterStories {
 
     @Override
     protected TrialCluster start(Program granary) throws IOException {
-        RedisTools.assumeInstalled();
         List<Program> programs = List.of(
-                Program.REDIS, granary, Program.REDIS, granary, Program.REDIS, granary, granary);
+                RedisTools.server(), granary, RedisTools.server(), granary, RedisTools.server(), granary, granary);
         return TrialCluster.startUnformed(
                 programs, NodePorts.next(programs.size()), folder, NODE_TIMEOUT_MS, "--enable-debug-command", "yes");
     }
@@ -45,7 +44,7 @@ class MixedVerbsTest extends ClusterStories {
     protected void prepare() throws IOException {
         nodes = cluster.nodes();
         any = nodes.get(1).address().toString();
-        source = new TrialNode(Program.REDIS, NodePorts.next(), folder.resolve("source"),
+        source = new TrialNode(RedisTools.server(), NodePorts.next(), folder.resolve("source"),
                 List.of("--save", "", "--requirepass", "secret"));
         source.start();
     }

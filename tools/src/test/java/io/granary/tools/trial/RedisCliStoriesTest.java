@@ -34,7 +34,6 @@ class RedisCliStoriesTest {
 
     @BeforeEach
     void prepare() throws IOException {
-        RedisTools.assumeInstalled();
         granary = Program.granary(TestLauncher.writeTo(folder));
     }
 
@@ -48,7 +47,7 @@ class RedisCliStoriesTest {
     @Test
     void threeOfOursAndThreeOfRedisAreCreatedAndBackedUp() throws IOException {
         try (TrialCluster cluster =
-                create(List.of(granary, Program.REDIS, granary, Program.REDIS, granary, Program.REDIS))) {
+                create(List.of(granary, RedisTools.server(), granary, RedisTools.server(), granary, RedisTools.server()))) {
             backsUp(cluster);
         }
     }

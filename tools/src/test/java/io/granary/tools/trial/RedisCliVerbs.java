@@ -38,7 +38,6 @@ abstract class RedisCliVerbs extends ClusterStories {
 
     @Override
     protected TrialCluster start(Program granary) throws IOException {
-        RedisTools.assumeInstalled();
         Program other = other(granary);
         return TrialCluster.startUnformed(List.of(granary, other, granary, other), NodePorts.next(4), folder,
                 NODE_TIMEOUT_MS, "--enable-debug-command", "yes", "--cluster-allow-replica-migration", "no");

@@ -5,6 +5,6 @@ class RedisCliVerbsOnMixedTest extends RedisCliVerbs {
 
     @Override
     Program other(Program ours) {
-        return Program.REDIS;
+        return RedisTools.server();
     }
 }

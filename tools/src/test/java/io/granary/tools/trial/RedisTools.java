@@ -1,8 +1,7 @@
 package io.granary.tools.trial;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Programs;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
@@ -14,9 +13,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
-/** The real redis-cli. */
+/** The real redis-server and redis-cli. */
 public final class RedisTools {
 
     private static final int SECONDS_MAX = 120;
@@ -24,15 +22,9 @@ public final class RedisTools {
 
     private RedisTools() {}
 
-    /** Skips what needs redis-server and redis-cli where they are not there. */
-    public static void assumeInstalled() {
-        assumeTrue(areInstalled(), "redis-server is not installed");
-    }
-
-    private static boolean areInstalled() {
-        return Stream.of("redis-server", "redis-cli").allMatch(program ->
-                Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
-                        .anyMatch(folder -> Files.isExecutable(Path.of(folder, program))));
+    /** The redis-server on the PATH. */
+    public static Program server() {
+        return new Program("redis-server", List.of(Programs.find("redis-server").toString()));
     }
 
     /** A key's value as the owner of its slot has it, null if there is none. */
@@ -55,7 +47,7 @@ public final class RedisTools {
     /** Begins to run redis-cli, which is told yes if it asks; what it prints goes to a file. */
     static Process start(Path out, String... arguments) throws IOException {
         List<String> words = new ArrayList<>(List.of(arguments));
-        words.addFirst("redis-cli");
+        words.addFirst(Programs.find("redis-cli").toString());
         Process process = new ProcessBuilder(words).redirectErrorStream(true).redirectOutput(out.toFile()).start();
         try (OutputStream answers = process.getOutputStream()) {
             answers.write("yes\n".getBytes(StandardCharsets.US_ASCII));

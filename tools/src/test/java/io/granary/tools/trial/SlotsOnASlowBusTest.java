@@ -47,8 +47,7 @@ class SlotsOnASlowBusTest {
 
     @BeforeEach
     void form() throws IOException {
-        RedisTools.assumeInstalled();
-        cluster = TrialCluster.startUnformedApart(Collections.nCopies(2, Program.REDIS), NodePorts.next(2), folder, NODE_TIMEOUT_MS);
+        cluster = TrialCluster.startUnformedApart(Collections.nCopies(2, RedisTools.server()), NodePorts.next(2), folder, NODE_TIMEOUT_MS);
         first = cluster.nodes().getFirst();
         second = cluster.nodes().getLast();
         first.ask("CLUSTER", "SET-CONFIG-EPOCH", 1);
