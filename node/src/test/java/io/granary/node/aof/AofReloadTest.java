@@ -3,6 +3,7 @@ package io.granary.node.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.resp.Frame;
@@ -13,7 +14,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** DEBUG LOADAOF loads the append-only file again. */
 @Timeout(60)
@@ -40,7 +40,7 @@ class AofReloadTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void theFilesHoldAllData(Kind kind) {
         try (LiveServer server = start(kind, "yes"); Connection client = server.connect()) {
             fill(client, "base");
@@ -63,7 +63,7 @@ class AofReloadTest {
 
     /** The list had an element earlier. DEBUG LOADAOF repeats this part of the log, but a waiting client must not get the old element. */
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void aWaitingClientGetsNothingOfThePast(Kind kind) throws Exception {
         try (LiveServer server = start(kind, "yes"); Connection client = server.connect(); Connection waiting = server.connect()) {
             client.ask("RPUSH", "list", "old");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.TestNode;
@@ -23,8 +24,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** All changes are in the append-only file. Granary and redis-server can read each other's files. */
@@ -96,7 +95,7 @@ class AppendOnlyFileTest {
     // ---- exchange with redis-server ----
 
     @ParameterizedTest
-    @CsvSource({"GRANARY, GRANARY", "GRANARY, REDIS", "REDIS, GRANARY"})
+    @EitherServer({"GRANARY, GRANARY", "GRANARY, REDIS", "REDIS, GRANARY"})
     void anotherServerGoesOnWithTheFiles(Kind first, Kind second) {
         String digest;
         try (LiveServer server = start(first); Connection client = server.connect()) {
@@ -132,7 +131,7 @@ class AppendOnlyFileTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"REDIS, yes", "REDIS, no", "GRANARY, yes", "GRANARY, no"})
+    @EitherServer({"REDIS, yes", "REDIS, no", "GRANARY, yes", "GRANARY, no"})
     void filesWithTimestampsAreLoaded(Kind writer, String snapshotBase) throws IOException {
         String digest;
         try (LiveServer server = start(writer, "--aof-timestamp-enabled", "yes", "--aof-use-rdb-preamble", snapshotBase);
@@ -289,7 +288,7 @@ class AppendOnlyFileTest {
     // ---- rewrites, and CONFIG SET appendonly ----
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void aRewriteReplacesTheFiles(Kind kind) throws IOException {
         try (LiveServer server = start(kind); Connection client = server.connect()) {
             change(client, 1);
@@ -309,7 +308,7 @@ class AppendOnlyFileTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void theFileIsRewrittenWhenItHasGrown(Kind kind) {
         try (LiveServer server = start(kind, "--auto-aof-rewrite-min-size", "4kb", "--auto-aof-rewrite-percentage", "100");
                 Connection client = server.connect()) {
@@ -321,7 +320,7 @@ class AppendOnlyFileTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void itIsTurnedOnAndOffWhileTheServerRuns(Kind kind) {
         String digest;
         try (LiveServer server = start(kind, ON, "no"); Connection client = server.connect()) {

@@ -6,11 +6,10 @@ import static org.awaitility.Awaitility.await;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** XREADGROUP with several clients. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class BlockingGroupsTest extends WithWaitingClients {
 
     /** The reply to a client whose consumer group was deleted while it waited. Redis 7.0 has other texts than later versions. */

@@ -2,16 +2,14 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.slots.transcript.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** BLPOP and similar commands with several clients. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer({"GRANARY", "REDIS_8"})
 class BlockingListsTest extends WithWaitingClients {
 
     @Test
@@ -29,7 +27,6 @@ class BlockingListsTest extends WithWaitingClients {
         waits("BLPOP", "one", "two", "0");
         waits("BRPOP", "two", "three", "100");
         try (Connection asking = server.connect()) {
-            assumeTrue(Double.parseDouble(asking.version()) >= 7.2, "this redis-server does not count the keys");
             InfoText info = InfoText.of(asking, "clients");
             assertThat(info.number("total_blocking_keys")).isEqualTo(3);
             assertThat(info.number("total_blocking_keys_on_nokey")).isZero();
@@ -41,7 +38,6 @@ class BlockingListsTest extends WithWaitingClients {
 
     @Test
     void aCommandThatWaitsIsCountedOnceWhenItIsAnswered() {
-        assumeTrue(server instanceof TestNode, "redis-server counts this way since 7.2");
         writer.ask("CONFIG", "RESETSTAT");
         Wire client = waits("BLPOP", "list", "0");
         assertThat(writer.ask("BLPOP", "other", "0.01")).isEqualTo("(nil)");

@@ -2,17 +2,15 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.slots.transcript.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Clients that wait for keys get an error or a redirect when the node no longer serves these keys. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class BlockingRedirectsTest {
 
     private static final String FORCED =
@@ -94,22 +92,6 @@ class BlockingRedirectsTest {
                 one.ask("XADD", "s", "1-1", "field", "value");
                 assertThat(reader.reply()).contains("\"1-1\"");
                 assertThat(late.reply()).isEqualTo("(nil)");
-            }
-        }
-    }
-
-    /** In Redis the reader waits for the next change of the stream. */
-    @Test
-    void aReplicaServesReadersWhenAFullSyncBringsEntries() {
-        assumeTrue(kind == LiveServer.Kind.GRANARY);
-        try (LiveServer first = kind.start(AT_ONCE); LiveServer second = kind.start(AT_ONCE); LiveServer replica = kind.start();
-                Connection two = replica.connect(); Connection other = second.connect()) {
-            two.ask("REPLICAOF", "127.0.0.1", Integer.toString(first.port()));
-            await().until(() -> two.ask("INFO", "replication").text().contains("master_link_status:up"));
-            other.ask("XADD", "s", "1-1", "field", "value");
-            two.ask("REPLICAOF", "127.0.0.1", Integer.toString(second.port()));
-            try (Wire reader = Wire.to(replica).request("XREAD", "BLOCK", "0", "STREAMS", "s", "0")) {
-                assertThat(reader.reply()).contains("\"1-1\"");
             }
         }
     }

@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** BZPOPMIN, BZPOPMAX and BZMPOP with several clients. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class BlockingSortedSetsTest extends WithWaitingClients {
 
     @Test

@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** XREAD BLOCK with several clients. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class BlockingStreamsTest extends WithWaitingClients {
 
     private static final String SECOND_ENTRY = """

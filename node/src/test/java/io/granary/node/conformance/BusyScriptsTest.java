@@ -9,11 +9,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** During an endless script, other clients get a BUSY error, and can kill the script. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class BusyScriptsTest extends OnEitherServer {
 
     private static final String ENDLESS = "local x = 1\nwhile true do x = x + 1 end";

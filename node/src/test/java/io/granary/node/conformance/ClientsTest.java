@@ -10,11 +10,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** How clients see and control each other: CLIENT LIST, KILL, PAUSE and REPLY. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class ClientsTest extends OnEitherServer {
 
     private static final int PAUSE_MS = 150;
@@ -87,18 +86,6 @@ class ClientsTest extends OnEitherServer {
             assertThat(text(two, "CLIENT", "LIST", "ID", third, "0", first).lines().map(line -> line.split(" ")[0]))
                     .containsExactly("id=" + third, "id=" + first);
         }
-    }
-
-    @Test
-    void theFieldsAreThoseOfRedisInItsOrder() {
-        try (LiveServer redis = LiveServer.Kind.REDIS.start(); Wire theirs = Wire.to(redis); Wire ours = Wire.to(server)) {
-            List<String> names = names(text(ours, "CLIENT", "INFO"));
-            assertThat(names).containsSubsequence(names(text(theirs, "CLIENT", "INFO")));
-        }
-    }
-
-    private static List<String> names(String line) {
-        return List.of(line.strip().split(" ")).stream().map(field -> field.substring(0, field.indexOf('='))).toList();
     }
 
     // ---- KILL ----

@@ -5,11 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Scripts of job queues, locks and rate limiters: what they need besides correct results. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class FrameworkScriptsTest extends WithWaitingClients {
 
     private static final String LOCK = """

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -140,5 +142,17 @@ class InfoTest {
             Map<String, String> parts = InfoText.of(ours, "latencystats").parts("latency_percentiles_usec_ping");
             assertThat(parts.keySet()).containsExactly("p0", "p50", "p100");
         }
+    }
+
+    @Test
+    @Tag("system")
+    void theFieldsOfAClientAreThoseOfRedisInItsOrder() {
+        try (LiveServer redis = LiveServer.Kind.REDIS.start(); Connection theirs = redis.connect(); Connection ours = NODE.get().connect()) {
+            assertThat(fieldsOfClient(ours)).containsSubsequence(fieldsOfClient(theirs));
+        }
+    }
+
+    private static List<String> fieldsOfClient(Connection client) {
+        return Stream.of(client.ask("CLIENT", "INFO").text().strip().split(" ")).map(field -> field.substring(0, field.indexOf('='))).toList();
     }
 }

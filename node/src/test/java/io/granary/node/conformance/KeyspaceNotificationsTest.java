@@ -6,11 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** {@code notify-keyspace-events}: which events the commands publish, in which order. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class KeyspaceNotificationsTest extends OnEitherServer {
 
     /** Commands, and the events that a subscriber of {@code __keyevent@0__:*} gets of each. */

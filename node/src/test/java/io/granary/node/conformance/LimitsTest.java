@@ -2,7 +2,6 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.transcript.Connection;
@@ -13,11 +12,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** A new limit applies at once, also to clients that are already connected. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class LimitsTest {
 
     private static final String OUT_OF_MEMORY = "(error) OOM command not allowed when used memory > 'maxmemory'.";
@@ -64,28 +62,6 @@ class LimitsTest {
         }
     }
 
-    /** The heap is smaller than the longest key. */
-    @Test
-    void aVeryLongKeyHasNoEvents() {
-        assumeTrue(kind == LiveServer.Kind.GRANARY, "a limit of ours");
-        operator.configure("notify-keyspace-events", "E$");
-        try (Wire subscriber = Wire.to(server)) {
-            subscriber.ask("SUBSCRIBE", "__keyevent@0__:set");
-            client.ask("SET", "k".repeat(17 * MEGABYTE), "v");
-            client.ask("SET", "k", "v");
-            assertThat(subscriber.reply()).endsWith("\"k\"");
-        }
-    }
-
-    @Test
-    void noStringIsLongerThanARecordHolds() {
-        assumeTrue(kind == LiveServer.Kind.GRANARY, "a limit of ours");
-        operator.configure("proto-max-bulk-len", "4gb");
-        assertThat(client.ask("SETRANGE", "k", "2200000000", "x"))
-                .isEqualTo("(error) ERR string exceeds maximum allowed size (proto-max-bulk-len)");
-        assertThat(client.ask("EXISTS", "k")).isEqualTo("(integer) 0");
-    }
-
     @Test
     void aRequestMayBeTooLong() {
         operator.configure("client-query-buffer-limit", "1mb");
@@ -110,18 +86,6 @@ class LimitsTest {
         assertThat(client.ask(commands)).isEqualTo("(empty array)");
         sections[500] = "CPU";
         assertThat(client.ask(sections)).startsWith("\"# CPU\\r\\nused_cpu_sys:").doesNotContain("# Server");
-    }
-
-    @Test
-    void argumentsOfConfigMayBeTooLong() {
-        assumeTrue(kind == LiveServer.Kind.GRANARY, "a limit of ours: they lie on the heap");
-        String[] request = new String[12];
-        Arrays.fill(request, "x".repeat(MEGABYTE));
-        request[0] = "CONFIG";
-        request[1] = "GET";
-        assertThat(client.ask(request)).isEqualTo("(error) ERR the arguments are longer than this command takes");
-        request[1] = "SET";
-        assertThat(client.ask(request)).isEqualTo("(error) ERR the arguments are longer than this command takes");
     }
 
     @Test

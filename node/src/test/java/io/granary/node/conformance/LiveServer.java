@@ -1,7 +1,6 @@
 package io.granary.node.conformance;
 
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.NewerServer;
@@ -41,7 +40,7 @@ public interface LiveServer extends AutoCloseable {
         };
     }
 
-    /** Starts a newer server like {@link Kind#start}, or skips the test if it is not installed. */
+    /** Starts a newer server like {@link Kind#start}. */
     static LiveServer start(NewerServer program, String... directives) {
         return of(program.start(directives));
     }
@@ -66,8 +65,14 @@ public interface LiveServer extends AutoCloseable {
         REDIS {
             @Override
             public LiveServer start(String... directives) {
-                assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
                 return of(RedisServer.start(directives));
+            }
+        },
+        /** For tests of behaviour that has changed since Redis 7.0. */
+        REDIS_8 {
+            @Override
+            public LiveServer start(String... directives) {
+                return LiveServer.start(NewerServer.REDIS, directives);
             }
         };
 

@@ -19,11 +19,10 @@ import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** MIGRATE between two servers. Each of them can be redis-server or Granary. */
 @ParameterizedClass(name = "{0} to {1}")
-@MethodSource("pairs")
+@EitherServer({"GRANARY, GRANARY", "GRANARY, REDIS", "REDIS, GRANARY", "REDIS, REDIS"})
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MigrateTest {
 
@@ -39,11 +38,6 @@ class MigrateTest {
     private LiveServer guarded;
     private Wire here;
     private Wire there;
-
-    static Stream<Object[]> pairs() {
-        return Stream.of(LiveServer.Kind.values())
-                .flatMap(one -> Stream.of(LiveServer.Kind.values()).map(other -> new Object[] {one, other}));
-    }
 
     @BeforeParameterizedClassInvocation
     void start() {

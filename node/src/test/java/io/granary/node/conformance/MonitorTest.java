@@ -6,11 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** How MONITOR shows the commands of other clients. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class MonitorTest extends OnEitherServer {
 
     private static final String END = "\"ECHO\" \"the end\"";

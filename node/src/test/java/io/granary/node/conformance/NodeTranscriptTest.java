@@ -10,12 +10,11 @@ import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Plays every transcript on a running node and on redis-server, including the transcripts of the module {@code slots}. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class NodeTranscriptTest {
 

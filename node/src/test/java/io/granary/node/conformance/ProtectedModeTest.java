@@ -11,11 +11,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** In protected mode, a server without a password refuses clients from other machines. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class ProtectedModeTest {
 
     @Parameter

@@ -2,18 +2,16 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.slots.transcript.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Subscribers and publishers, several clients at a time. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer({"GRANARY", "REDIS_8"})
 class PubSubTest extends OnEitherServer {
 
     private static String lines(String... lines) {
@@ -80,16 +78,8 @@ class PubSubTest extends OnEitherServer {
         }
     }
 
-    /** Redis 7.0 sends a client the messages of its own commands before the reply. */
-    private void requireMessagesBehindReplies() {
-        try (Connection client = server.connect()) {
-            assumeTrue(Double.parseDouble(client.version()) >= 7.4, "this redis-server has another order");
-        }
-    }
-
     @Test
     void messagesOfOwnCommandsComeBehindTheirReplies() {
-        requireMessagesBehindReplies();
         try (Wire client = Wire.to(server)) {
             client.ask("HELLO", "3");
             client.ask("SUBSCRIBE", "own");
@@ -101,7 +91,6 @@ class PubSubTest extends OnEitherServer {
 
     @Test
     void aTransactionIsAnsweredWholeBeforeItsMessages() {
-        requireMessagesBehindReplies();
         try (Wire client = Wire.to(server)) {
             client.ask("HELLO", "3");
             client.ask("SUBSCRIBE", "own");

@@ -1,7 +1,6 @@
 package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.slots.Slot;
@@ -16,11 +15,10 @@ import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Redirects between two nodes. The first node owns the slots 0 to 8191, and the second node owns the rest. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RedirectsTest {
 
@@ -143,24 +141,6 @@ class RedirectsTest {
         one.ask("MULTI");
         assertThat(one.ask("MGET", "{b}k", "c")).isEqualTo(CROSS_SLOT);
         assertThat(one.ask("EXEC")).isEqualTo("(error) EXECABORT Transaction discarded because of previous errors.");
-    }
-
-    @Test
-    void theConditionsOfExecBelongToItsSlot() {
-        assumeThat(kind).isEqualTo(LiveServer.Kind.GRANARY);
-        one.ask("MULTI");
-        one.ask("SET", "{b}k", "1");
-        assertThat(one.ask("EXEC", "NX", "{a}k")).isEqualTo(CROSS_SLOT);
-        one.ask("MULTI");
-        assertThat(one.ask("EXEC", "NX", "{a}k")).isEqualTo(moved(THERE));
-        assertThat(one.ask("EXEC", "NX", "{a}k")).isEqualTo("(error) ERR EXEC without MULTI");
-        one.ask("MULTI");
-        one.ask("SET", "{b}k", "1");
-        assertThat(one.ask("EXEC", "NX", "{b}k", "IFNE", "{b}l", "x")).isEqualTo("1) OK");
-        one.ask("MULTI");
-        one.ask("DEL", "{b}k");
-        assertThat(one.ask("EXEC", "IFEQ", "{b}k", "2")).isEqualTo("(nil)");
-        assertThat(one.ask("GET", "{b}k")).isEqualTo("\"1\"");
     }
 
     @Test

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.slots.transcript.Connection;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Without cluster mode, the replication stream delivers a message to the subscribers of all replicas. */
 class ReplicatedMessagesTest {
@@ -20,7 +19,7 @@ class ReplicatedMessagesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"GRANARY, GRANARY, REDIS", "GRANARY, REDIS, GRANARY", "REDIS, GRANARY, GRANARY"})
+    @EitherServer({"GRANARY, GRANARY, GRANARY", "GRANARY, GRANARY, REDIS", "GRANARY, REDIS, GRANARY", "REDIS, GRANARY, GRANARY"})
     void subscribersOfReplicasGetMessagesOfThePrimary(Kind first, Kind second, Kind third) {
         try (LiveServer primary = first.start(); LiveServer replica = second.start(); LiveServer last = third.start();
                 Connection publisher = primary.connect(); Connection atReplica = replica.connect();

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Granary saves its data to an RDB file and loads it again. Granary and redis-server can load each other's files. */
 @Timeout(60)
@@ -88,7 +87,7 @@ class SavesTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void withSavePointsTheFileDoesNotOutliveAFlushall(LiveServer.Kind kind) {
         try (LiveServer server = start(kind, "--save", "3600 1000000"); Connection client = server.connect()) {
             fill(client, 1);
@@ -153,7 +152,7 @@ class SavesTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void flushallGivesUpWhatIsBeingSaved(LiveServer.Kind kind) {
         try (LiveServer server = start(kind, "--save", ""); Connection client = server.connect()) {
             for (int i = 0; i < 100; i++) {
@@ -255,7 +254,7 @@ class SavesTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void aBackgroundSaveIsToldOf(LiveServer.Kind kind) {
         try (LiveServer server = start(kind, "--rdb-key-save-delay", "20000"); Connection client = server.connect()) {
             for (int i = 0; i < 20; i++) {
@@ -284,7 +283,7 @@ class SavesTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void inATransactionABackgroundSaveIsScheduled(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect()) {
             client.ask("MULTI");
@@ -298,7 +297,7 @@ class SavesTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void aSavePointSaves(LiveServer.Kind kind) {
         try (LiveServer server = start(kind, "--save", "1 2"); Connection client = server.connect()) {
             client.ask("SET", "a", "1");
@@ -310,7 +309,7 @@ class SavesTest {
 
     /** The data folder was deleted. Clients get an error, because their writes could not be saved. */
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void writesAreRefusedWhileSavesFail(LiveServer.Kind kind) throws IOException {
         Path gone = Files.createDirectory(folder.resolve("gone"));
         try (LiveServer server = kind.start("--dir", gone.toString(), "--save", "3600 1000");

@@ -13,11 +13,10 @@ import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Messages in a cluster of two shards. The first shard has a replica. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ShardChannelsTest {
 

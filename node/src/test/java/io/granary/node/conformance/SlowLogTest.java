@@ -13,11 +13,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** The entries of SLOWLOG and LATENCY for slow commands. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class SlowLogTest {
 
     @Parameter

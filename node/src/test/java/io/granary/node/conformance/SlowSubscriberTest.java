@@ -6,11 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.granary.slots.transcript.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** The node disconnects a subscriber that does not read. No other client has to wait for it. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class SlowSubscriberTest extends OnEitherServer {
 
     private static final int TEXT_BYTES = 100_000;

@@ -13,7 +13,6 @@ import java.net.Socket;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** The node's own outgoing connections use the address in {@code bind-source-addr}. */
 final class SourceAddressTest {
@@ -31,7 +30,7 @@ final class SourceAddressTest {
     }
 
     @ParameterizedTest
-    @EnumSource(Kind.class)
+    @EitherServer
     void aReplicaComesFromThere(Kind kind) {
         try (TestNode primary = TestNode.start(); Connection connection = primary.connect();
                 LiveServer _ = kind.start("--bind-source-addr", SOURCE, "--replicaof", "127.0.0.1 " + primary.port())) {

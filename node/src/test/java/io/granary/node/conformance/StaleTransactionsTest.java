@@ -3,7 +3,6 @@ package io.granary.node.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** A node that becomes a replica without a link to its primary refuses transactions that were queued before. */
 class StaleTransactionsTest {
@@ -11,7 +10,7 @@ class StaleTransactionsTest {
     private static final String[][] QUEUED = {{"GET", "key"}, {"PING"}};
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void whatAStaleReplicaRefusesIsRefusedInExecToo(LiveServer.Kind kind) {
         try (LiveServer server = kind.start("--replica-serve-stale-data", "no"); Wire client = Wire.to(server);
                 Wire operator = Wire.to(server)) {

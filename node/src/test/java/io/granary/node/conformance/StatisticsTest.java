@@ -13,11 +13,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** The counters for commands, errors, keys and bytes are exact, whichever threads serve the clients. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class StatisticsTest {
 
     @Parameter

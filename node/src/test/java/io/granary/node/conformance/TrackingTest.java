@@ -2,7 +2,6 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.slots.transcript.Connection;
 import java.util.ArrayList;
@@ -11,11 +10,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Client-side caching: clients that track keys get invalidation messages, each at the right position between the replies. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer({"GRANARY", "REDIS_8"})
 class TrackingTest extends OnEitherServer {
 
     private Wire client;
@@ -24,7 +22,6 @@ class TrackingTest extends OnEitherServer {
     @BeforeEach
     void connect() {
         other = server.connect();
-        assumeTrue(Double.parseDouble(other.version()) >= 7.4, "this redis-server sends messages in another order");
         other.ask("FLUSHALL");
         client = Wire.to(server);
         client.ask("HELLO", "3");

@@ -2,16 +2,14 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** How a change of a user affects the clients that are logged in as this user. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer({"GRANARY", "REDIS_8"})
 class UsersTest extends WithWaitingClients {
 
     private static final String OK = "OK";
@@ -76,7 +74,6 @@ class UsersTest extends WithWaitingClients {
 
     @Test
     void aWaitingClientWhoseRightWasTakenGetsAnErrorAndTheElementStays() {
-        assumeTrue(server instanceof TestNode, "redis-server asks again since 7.2");
         Wire client = login("ann", "+@all", "~list*");
         int before = blocked();
         client.request("BLPOP", "list", "0");

@@ -10,12 +10,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Requests that arrive in unusual pieces, and bytes that are not valid requests. */
 @ParameterizedClass(name = "{0}")
-@EnumSource
+@EitherServer
 class WireProtocolTest extends OnEitherServer {
 
     private static byte[] pipeline(int requests) {

@@ -3,7 +3,7 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LiveServer;
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.Wire;
 import io.granary.resp.Frame;
@@ -14,7 +14,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Manual failovers while clients write. No acknowledged write is lost, and no write runs twice. */
 class FailoverUnderLoadTest {
@@ -66,7 +65,7 @@ class FailoverUnderLoadTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void nothingThatWasAcknowledgedIsLost(Kind kind) throws InterruptedException {
         try (Peer one = Peer.start(kind); Peer other = Peer.start(Kind.GRANARY)) {
             other.follow(one.port());

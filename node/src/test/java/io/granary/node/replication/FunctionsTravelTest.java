@@ -2,6 +2,7 @@ package io.granary.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.resp.Frame;
 import io.granary.resp.RequestEncoder;
@@ -12,7 +13,6 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Function libraries are copied together with the keys, between Granary nodes and redis-server. */
 class FunctionsTravelTest {
@@ -28,7 +28,7 @@ class FunctionsTravelTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"GRANARY, GRANARY", "GRANARY, REDIS", "REDIS, GRANARY"})
+    @EitherServer({"GRANARY, GRANARY", "GRANARY, REDIS", "REDIS, GRANARY"})
     void aReplicaGetsThemInItsFirstSyncAndInTheStream(Kind from, Kind to) {
         try (Peer primary = Peer.start(from); Peer replica = Peer.start(to)) {
             replica.ask("FUNCTION", "LOAD", library("own", "x"));
@@ -57,7 +57,7 @@ class FunctionsTravelTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"GRANARY, GRANARY, no", "REDIS, GRANARY, yes"})
+    @EitherServer({"GRANARY, GRANARY, no", "REDIS, GRANARY, yes"})
     void aFileHoldsThem(Kind from, Kind to, String packed) throws IOException {
         try (Peer writer = Peer.start(from, "--rdbcompression", packed)) {
             writer.ask("FUNCTION", "LOAD", library("saved", "loaded"));

@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.Patience;
 import io.granary.slots.transcript.Connection;
@@ -74,7 +75,7 @@ class LeadingTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"REDIS, no, yes", "REDIS, yes, no", "GRANARY, yes, yes"})
+    @EitherServer({"REDIS, no, yes", "REDIS, yes, no", "GRANARY, yes, yes"})
     void aReplicaThatAttachesUnderLoadAndLosesItsLinkHasTheSameData(Kind kind, String clustered, String diskless)
             throws InterruptedException, ExecutionException {
         long seed = new Random().nextLong();

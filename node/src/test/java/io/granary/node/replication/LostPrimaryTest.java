@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.Wire;
 import io.granary.slots.transcript.NewerServer;
@@ -12,7 +13,6 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** A primary in a cluster restarts without its data and at another address, as a container does. */
 final class LostPrimaryTest {
@@ -36,7 +36,7 @@ final class LostPrimaryTest {
     }
 
     @ParameterizedTest
-    @EnumSource(Kind.class)
+    @EitherServer
     void itsReplicaTakesOverWithAllData(Kind kind) {
         replicaTakesOver(() -> Peer.start(kind, CLUSTERED));
     }

@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
@@ -22,7 +23,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Granary exchanges data with Redis 8 and Valkey 9: by replication, by files, by payloads of DUMP, and in a shard of a cluster. */
@@ -145,7 +145,7 @@ class NewerServersTest {
 
     /** Also changes by chance or by the time are the same on a replica. */
     @ParameterizedTest
-    @CsvSource({"REDIS, true", "VALKEY, true", "VALKEY, false"})
+    @EitherServer({"REDIS, true", "VALKEY, true", "VALKEY, false"})
     void randomChangesReachAReplica(NewerServer program, boolean granaryFollows) {
         try (Peer other = Peer.start(program); Peer granary = Peer.start(Kind.GRANARY)) {
             Peer primary = granaryFollows ? other : granary;

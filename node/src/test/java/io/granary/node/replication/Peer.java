@@ -31,7 +31,7 @@ final class Peer implements AutoCloseable {
         return new Peer(kind.start(quiet(directives)));
     }
 
-    /** Starts a newer server like {@link #start}, or skips the test if it is not installed. */
+    /** Starts a newer server like {@link #start}. */
     static Peer start(NewerServer program, String... directives) {
         return new Peer(LiveServer.start(program, quiet(directives)));
     }

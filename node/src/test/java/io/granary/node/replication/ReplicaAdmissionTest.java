@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.resp.CliText;
@@ -13,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** A replica allows and refuses the same commands of its clients as a redis-server replica. */
 class ReplicaAdmissionTest {
@@ -113,7 +113,7 @@ class ReplicaAdmissionTest {
     }
 
     @ParameterizedTest
-    @EnumSource(Kind.class)
+    @EitherServer
     void helloTellsTheRole(Kind kind) {
         try (Peer node = Peer.start(kind)) {
             assertThat(CliText.of(node.ask("HELLO"))).contains("\"role\"").contains("\"master\"");

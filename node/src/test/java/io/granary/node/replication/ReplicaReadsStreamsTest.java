@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.LiveServer.Kind;
+import io.granary.node.conformance.Wire;
 import io.granary.resp.CliText;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
@@ -31,6 +32,20 @@ class ReplicaReadsStreamsTest {
                 primary.ask("XADD", "stream", "5-1", "field", "value");
                 assertThat(entry.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).contains("5-1", "field", "value");
             }
+        }
+    }
+
+    /** In Redis the reader waits for the next change of the stream. */
+    @Test
+    void aReplicaServesReadersWhenAFullSyncBringsEntries() {
+        try (Peer primary = Peer.start(Kind.GRANARY); Peer replica = Peer.start(Kind.GRANARY); Wire reader = Wire.to(replica.port())) {
+            primary.ask("XADD", "s", "1-1", "field", "value");
+            primary.ask("CONFIG", "SET", "repl-diskless-sync-delay", "3600");
+            replica.follow(primary.port());
+            reader.request("XREAD", "BLOCK", "0", "STREAMS", "s", "0");
+            await().until(() -> replica.info("clients").get("blocked_clients").equals("1"));
+            primary.ask("CONFIG", "SET", "repl-diskless-sync-delay", "0");
+            assertThat(reader.reply()).contains("\"1-1\"");
         }
     }
 }

@@ -3,9 +3,9 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** With {@code masteruser}, a replica logs in as a user that has only the rights for replication. */
 class ReplicaUserTest {
@@ -14,7 +14,7 @@ class ReplicaUserTest {
     private static final String PASSWORD = "m\u00fc\u00df";
 
     @ParameterizedTest
-    @CsvSource({"GRANARY, GRANARY", "REDIS, GRANARY", "GRANARY, REDIS"})
+    @EitherServer({"GRANARY, GRANARY", "REDIS, GRANARY", "GRANARY, REDIS"})
     void aUserWithFewRightsReplicates(Kind ofPrimary, Kind ofReplica) {
         try (Peer primary = Peer.start(ofPrimary);
                 Peer replica = Peer.start(ofReplica, "--masteruser", "copier")) {

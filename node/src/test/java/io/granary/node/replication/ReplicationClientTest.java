@@ -3,7 +3,7 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LiveServer;
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.CommandLine;
@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** A Granary replica of a Granary or redis-server primary. It gets all data, stays up to date, and continues after a lost connection. */
 class ReplicationClientTest {
@@ -32,7 +31,7 @@ class ReplicationClientTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void aReplicaHasWhatItsPrimaryHas(Kind kind) {
         long seed = System.nanoTime();
         try (Peer primary = Peer.start(kind); Peer replica = Peer.start(Kind.GRANARY)) {
@@ -52,7 +51,7 @@ class ReplicationClientTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void aSnapshotThatComesAsAFileIsLoadedAsWell(Kind kind) {
         try (Peer primary = Peer.start(kind, "--repl-diskless-sync", "no"); Peer replica = Peer.start(Kind.GRANARY)) {
             fill(primary, "key", 5000);
@@ -65,7 +64,7 @@ class ReplicationClientTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void aTransactionIsAppliedAsOne(Kind kind) {
         try (Peer primary = Peer.start(kind); Peer replica = Peer.start(Kind.GRANARY)) {
             replica.follow(primary.port());
@@ -86,7 +85,7 @@ class ReplicationClientTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void aReplicaGoesOnWhereItWasWhenTheLinkIsCut(Kind kind) {
         try (Peer primary = Peer.start(kind);
                 CutCable cable = new CutCable(primary.port());
@@ -112,7 +111,7 @@ class ReplicationClientTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void theOldDataAreServedUntilTheNewAreComplete(Kind kind) {
         try (Peer primary = Peer.start(kind);
                 CutCable cable = new CutCable(primary.port());
@@ -131,7 +130,7 @@ class ReplicationClientTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void aReplicaThatIsTooFarBehindGetsEverythingAnew(Kind kind) {
         try (Peer primary = Peer.start(kind, "--repl-backlog-size", "16384");
                 CutCable cable = new CutCable(primary.port());
@@ -148,7 +147,7 @@ class ReplicationClientTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void twoThatChangeTheirPartsGoOnWithoutAFullSync(Kind kind) {
         try (Peer one = Peer.start(kind); Peer other = Peer.start(Kind.GRANARY)) {
             load(one, 5, 300);
@@ -176,7 +175,7 @@ class ReplicationClientTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void aChainHasOneHistory(Kind kind) {
         try (Peer first = Peer.start(kind); Peer second = Peer.start(Kind.GRANARY);
                 Peer third = Peer.start(kind); Peer fourth = Peer.start(Kind.GRANARY)) {
@@ -215,7 +214,7 @@ class ReplicationClientTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void aSnapshotTellsTheDatabaseThatTheStreamIsIn(Kind kind) {
         try (Peer first = Peer.start(kind); Peer second = Peer.start(Kind.GRANARY); Peer third = Peer.start(Kind.GRANARY)) {
             second.follow(first.port());
@@ -232,7 +231,7 @@ class ReplicationClientTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void aReplicaLeavesExpiryToItsPrimary(Kind kind) {
         try (Peer primary = Peer.start(kind); Peer replica = Peer.start(Kind.GRANARY)) {
             replica.follow(primary.port());
@@ -250,7 +249,7 @@ class ReplicationClientTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void aPrimaryHandsOverToAReplicaAndBack(Kind kind) {
         try (Peer one = Peer.start(kind); Peer other = Peer.start(Kind.GRANARY)) {
             load(one, 11, 300);

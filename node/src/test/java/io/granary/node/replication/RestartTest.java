@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.config.Configuration;
-import io.granary.node.conformance.LiveServer;
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** A restarted node continues replication at the offset in its RDB file. */
 class RestartTest {
@@ -35,7 +34,7 @@ class RestartTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void aReplicaComesBackWithoutAFullSync(Kind kind) {
         try (Peer primary = Peer.start(kind)) {
             primary.ask("SELECT", "1");
@@ -79,7 +78,7 @@ class RestartTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void theReplicasOfAPrimaryThatComesBackGoOn(Kind kind) {
         try (Peer replica = Peer.start(kind)) {
             try (Peer primary = startHere()) {

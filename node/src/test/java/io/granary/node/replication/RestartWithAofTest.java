@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,7 +14,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** A restarted node continues replication at the end of its append-only file. Redis needs a full sync in this case. */
 @Timeout(60)
@@ -34,7 +34,7 @@ class RestartWithAofTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void aReplicaComesBackWithoutAFullSync(Kind kind) {
         try (Peer primary = Peer.start(kind)) {
             primary.ask("SELECT", "1");

@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
@@ -10,13 +11,12 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a server reports about its role, and how a change of the role affects its clients. redis-server behaves in the same way. */
 class RolesTest {
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void aReplicaTellsWhomItFollowsAndHowReadilyItTakesOver(Kind kind) {
         try (Peer primary = Peer.start(kind); Peer replica = Peer.start(kind, "--replica-priority", "7")) {
             replica.follow(primary.port());
@@ -30,7 +30,7 @@ class RolesTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void waitIsUnblockedWhenThePrimaryBecomesAReplica(Kind kind) throws IOException {
         try (Peer primary = Peer.start(kind); Peer other = Peer.start(kind);
                 Connection client = Connection.to(primary.port())) {

@@ -2,10 +2,10 @@ package io.granary.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** The writes of scripts on a primary also reach its replicas. */
 class ScriptEffectsTest {
@@ -33,7 +33,7 @@ class ScriptEffectsTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void longArgumentsOfSeveralCommandsStayApart(Kind replicaKind) {
         try (Peer primary = Peer.start(Kind.GRANARY); Peer replica = Peer.start(replicaKind)) {
             replica.follow(primary.port());

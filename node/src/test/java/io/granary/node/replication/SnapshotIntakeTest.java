@@ -4,8 +4,8 @@ import static io.granary.node.replication.ScriptedPrimary.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
-import io.granary.node.conformance.LiveServer;
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.rdb.RdbWriter;
 import java.io.ByteArrayOutputStream;
@@ -19,7 +19,6 @@ import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What clients of a replica see during a full sync, for each value of {@code repl-diskless-load}. */
@@ -280,7 +279,7 @@ class SnapshotIntakeTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void aReplicaThatLoadsByFileHasWhatItsPrimaryHas(Kind kind) {
         try (Peer primary = Peer.start(kind); Peer node = withOldData("--repl-diskless-load", "disabled")) {
             primary.ask("DEBUG", "POPULATE", "5000");

@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
@@ -16,16 +17,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Values of all types stay the same on every way between Granary nodes and redis-server. The values are those in {@code
@@ -57,7 +54,7 @@ class ValuesTravelTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"GRANARY, GRANARY", "GRANARY, REDIS", "REDIS, GRANARY"})
+    @EitherServer({"GRANARY, GRANARY", "GRANARY, REDIS", "REDIS, GRANARY"})
     void aReplicaGetsThemInItsFirstSyncAndInTheStream(Kind from, Kind to) {
         try (Peer primary = Peer.start(from); Peer replica = Peer.start(to)) {
             SampleValues.fill(primary.connection(), "");
@@ -76,7 +73,7 @@ class ValuesTravelTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"GRANARY, GRANARY", "GRANARY, REDIS", "REDIS, GRANARY"})
+    @EitherServer({"GRANARY, GRANARY", "GRANARY, REDIS", "REDIS, GRANARY"})
     void aPayloadHoldsThem(Kind from, Kind to) {
         try (Peer source = Peer.start(from); Peer target = Peer.start(to)) {
             SampleValues.fill(source.connection(), "");
@@ -143,7 +140,7 @@ class ValuesTravelTest {
 
     /** The installed redis-server may be too old for the version of Granary's RDB files, so it only writes a file here. */
     @ParameterizedTest
-    @CsvSource({"GRANARY, GRANARY", "REDIS, GRANARY"})
+    @EitherServer({"GRANARY, GRANARY", "REDIS, GRANARY"})
     void aFileHoldsThem(Kind from, Kind to) throws IOException {
         Map<String, String> expected;
         try (Peer writer = Peer.start(from, "--rdbcompression", "yes")) {
@@ -161,7 +158,7 @@ class ValuesTravelTest {
 
     /** The values are in the base file, which is an RDB or consists of commands, and in the incremental file. */
     @ParameterizedTest
-    @CsvSource({"GRANARY, GRANARY, yes", "GRANARY, REDIS, yes", "REDIS, GRANARY, yes",
+    @EitherServer({"GRANARY, GRANARY, yes", "GRANARY, REDIS, yes", "REDIS, GRANARY, yes",
             "GRANARY, GRANARY, no", "GRANARY, REDIS, no", "REDIS, GRANARY, no"})
     void anAppendOnlyFileHoldsThem(Kind from, Kind to, String snapshot) {
         Map<String, String> expected;
@@ -183,12 +180,11 @@ class ValuesTravelTest {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource(value = Kind.class, names = "GRANARY")
-    void copiesAndOtherNamesKeepThem(Kind kind) {
-        try (Peer node = Peer.start(kind)) {
+    @Test
+    void copiesAndOtherNamesKeepThem() {
+        try (Peer node = Peer.start(Kind.GRANARY)) {
             SampleValues.fill(node.connection(), "");
-            fillTypesOfRedis8(node.connection(), "", kind);
+            fillTypesOfRedis8(node.connection(), "");
             Map<String, String> before = SampleValues.digests(node.connection());
             for (String key : before.keySet()) {
                 node.ask("COPY", key, "copy");

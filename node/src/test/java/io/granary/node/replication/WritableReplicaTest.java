@@ -3,13 +3,12 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LiveServer;
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.Patience;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** A writable replica deletes expired keys itself only if its own clients have set their expiry. */
 @ExtendWith(Patience.class)
@@ -33,7 +32,7 @@ class WritableReplicaTest {
     }
 
     @ParameterizedTest
-    @EnumSource(LiveServer.Kind.class)
+    @EitherServer
     void itsClientsKeysEndAndItsPrimarysWait(Kind kind) {
         try (Peer primary = Peer.start(Kind.GRANARY); Peer replica = writable(kind, primary)) {
             primary.ask("SET", "theirs", "x", "PX", "20");

@@ -3,12 +3,12 @@ package io.granary.node.scripting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.Wire;
 import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** In a cluster, scripts with a line of flags and functions may only use the slot of the keys that their client has declared. */
 class DeclaredSlotTest {
@@ -16,7 +16,7 @@ class DeclaredSlotTest {
     private static final String REFUSED = "(error) ERR Script attempted to access keys that do not hash to the same slot script: ";
 
     @ParameterizedTest
-    @EnumSource(Kind.class)
+    @EitherServer
     void anotherSlotIsRefused(Kind kind) {
         try (LiveServer node = kind.start("--cluster-enabled", "yes"); Wire client = Wire.to(node)) {
             client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");

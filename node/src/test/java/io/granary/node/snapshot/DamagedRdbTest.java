@@ -3,6 +3,7 @@ package io.granary.node.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.persistence.rdb.RdbException;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** A damaged RDB is always refused completely, whatever types it contains and wherever the damage is. */
 class DamagedRdbTest {
@@ -44,7 +44,7 @@ class DamagedRdbTest {
     }
 
     @ParameterizedTest
-    @EnumSource(Kind.class)
+    @EitherServer
     void aFileThatIsCutOrHasAFlippedBitIsRefusedAsAWhole(Kind writer) throws IOException {
         byte[] rdb = saved(writer);
         try (Data whole = new Data(false); Data data = new Data(false)) {

@@ -3,6 +3,7 @@ package io.granary.node.features.undo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.TestNode;
@@ -20,7 +21,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** UNDO FLUSHALL brings deleted keys back, as ordinary writes. */
 @Timeout(180)
@@ -235,7 +235,7 @@ class FlushUndoTest {
     }
 
     @ParameterizedTest
-    @EnumSource(Kind.class)
+    @EitherServer
     void replicasGetTheKeysAsOrdinaryData(Kind kind) {
         try (LiveServer server = startPrimary(); Connection client = server.connect();
                 LiveServer copy = kind.start("--replicaof", "127.0.0.1 " + server.port()); Connection replica = copy.connect()) {

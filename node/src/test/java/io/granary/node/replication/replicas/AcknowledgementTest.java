@@ -7,6 +7,7 @@ import static io.granary.node.replication.replicas.TestReplica.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.Patience;
 import io.granary.node.conformance.Wire;
@@ -14,7 +15,6 @@ import io.granary.slots.transcript.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** WAIT and the reports about the offsets of replicas, on redis-server and on Granary. */
 @ExtendWith(Patience.class)
@@ -28,7 +28,7 @@ class AcknowledgementTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void aReplicaIsNoClient(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect()) {
             int alone = Integer.parseInt(info(client, "connected_clients"));
@@ -42,7 +42,7 @@ class AcknowledgementTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void waitIsAnsweredWhenEnoughReplicasHaveTheWrite(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect(); Wire writer = Wire.to(server);
                 TestReplica replica = online(server)) {
@@ -89,7 +89,7 @@ class AcknowledgementTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void waitTellsHowManyThereAreWhenItsTimeIsOver(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Wire writer = Wire.to(server); TestReplica replica = online(server)) {
             assertThat(writer.ask("WAIT", "1", "0")).as("nothing was written").isEqualTo("(integer) 1");
@@ -103,7 +103,7 @@ class AcknowledgementTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void whatIsSentBehindWaitWaitsToo(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Wire writer = Wire.to(server); TestReplica replica = online(server)) {
             writer.send(request("SET", "a", "1") + request("WAIT", "1", "0") + request("GET", "a"));
@@ -116,7 +116,7 @@ class AcknowledgementTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void waitInATransactionDoesNotWait(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Wire writer = Wire.to(server); TestReplica replica = online(server)) {
             writer.ask("MULTI");
@@ -128,7 +128,7 @@ class AcknowledgementTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void anOperatorEndsTheWait(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect(); Wire writer = Wire.to(server)) {
             writer.ask("SET", "a", "1");
@@ -147,7 +147,7 @@ class AcknowledgementTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void aClientThatGoesIsWaitedForNoMore(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect(); TestReplica replica = online(server)) {
             try (Wire writer = Wire.to(server)) {
@@ -161,7 +161,7 @@ class AcknowledgementTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void unreasonableArgumentsAreRefused(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Wire client = Wire.to(server)) {
             assertThat(client.ask("WAIT", "x", "0")).isEqualTo("(error) ERR value is not an integer or out of range");
@@ -172,7 +172,7 @@ class AcknowledgementTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void writesNeedReplicasThatAreNear(LiveServer.Kind kind) {
         try (LiveServer server = start(kind, "--min-replicas-to-write", "1", "--min-replicas-max-lag", "10");
                 Connection client = server.connect(); Wire writer = Wire.to(server)) {

@@ -8,6 +8,7 @@ import static io.granary.node.replication.replicas.TestReplica.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.Patience;
 import io.granary.node.conformance.TestNode;
@@ -15,7 +16,6 @@ import io.granary.slots.transcript.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Full and partial syncs of replicas, on redis-server and on Granary. */
@@ -25,7 +25,7 @@ class SynchronizationTest {
     private static final String UNKNOWN = "0123456789012345678901234567890123456789";
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void aReplicaGetsASnapshotAndThenWhatChanges(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect();
                 TestReplica replica = TestReplica.to(server.port()).introduced()) {
@@ -48,7 +48,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void withoutTheMarkOfTheEndTheLengthIsToldBefore(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect();
                 TestReplica replica = TestReplica.to(server.port())) {
@@ -64,7 +64,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void syncIsAnsweredWithTheSnapshotAlone(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect();
                 TestReplica replica = TestReplica.to(server.port())) {
@@ -77,7 +77,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void aReplicaGoesOnWhereItWas(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect()) {
             try (TestReplica replica = online(server)) {
@@ -99,7 +99,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void aReplicaThatIsUpToDateMissesNothing(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect()) {
             online(server).close();
@@ -115,7 +115,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void anUnknownHistoryNeedsEverything(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect();
                 TestReplica replica = TestReplica.to(server.port()).introduced()) {
@@ -128,7 +128,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void anOffsetOutsideTheBacklogNeedsEverything(LiveServer.Kind kind) {
         try (LiveServer server = start(kind, "--repl-backlog-size", "16384"); Connection client = server.connect()) {
             online(server).close();
@@ -158,7 +158,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void replicasThatComeTogetherShareASnapshot(LiveServer.Kind kind) {
         try (LiveServer server = start(kind, "--repl-diskless-sync-delay", "30", "--repl-diskless-sync-max-replicas", "2");
                 Connection client = server.connect();
@@ -175,7 +175,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void anRdbOnlyReplicaIsDisconnectedAfterTheSnapshot(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect();
                 TestReplica replica = TestReplica.to(server.port())) {
@@ -189,7 +189,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void whatIsNotNamedIsFilteredOut(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect();
                 TestReplica replica = TestReplica.to(server.port())) {
@@ -202,7 +202,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void aReplicaThatAsksIsNotAnsweredButLeft(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect(); TestReplica replica = online(server)) {
             replica.say("PSYNC", "?", "-1").say("REPLCONF", "ACK", "not a number").say("REPLCONF", "ACK", "1234567");
@@ -213,7 +213,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void anErrorForAReplicaIsCountedAndLogged(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect(); TestReplica replica = online(server)) {
             assertThat(info(client, "unexpected_error_replies")).isEqualTo("0");
@@ -230,7 +230,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void clientsCanBeToldFromReplicas(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect(); TestReplica replica = online(server)) {
             await().until(() -> client.ask("CLIENT", "LIST", "TYPE", "replica").text().contains("cmd=replconf"));
@@ -243,7 +243,7 @@ class SynchronizationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EitherServer
     void rolesAreTold(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect(); TestReplica replica = online(server)) {
             client.ask("SET", "a", "1");
