@@ -16,6 +16,7 @@ import org.junit.jupiter.api.condition.OS;
 
 /** A JVM that runs many tests with clusters keeps nothing of them: no thread, no open file, no folder, no native memory. */
 @EnabledOnOs(OS.LINUX)
+@Tag("system")
 class LeftoversTest {
 
     private static final Path OPEN_FILES = Path.of("/proc/self/fd");

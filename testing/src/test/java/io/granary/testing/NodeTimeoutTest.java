@@ -7,11 +7,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 
 /** Timeouts of twenty minutes that end within seconds. */
 @GranaryTest(directives = {"--cluster-node-timeout", "1200000"})
+@Tag("system")
 class NodeTimeoutTest {
 
     private static final Duration HOUR = Duration.ofHours(1);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.redisson.Redisson;
 import org.redisson.api.RLock;
@@ -13,6 +14,7 @@ import org.redisson.config.Config;
 
 /** An application with Redisson: what happens to a lock whose holder works longer than its lease. */
 @GranaryTest(replicasEach = 0)
+@Tag("system")
 class RedissonExampleTest {
 
     @Test

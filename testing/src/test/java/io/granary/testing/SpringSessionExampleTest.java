@@ -3,6 +3,7 @@ package io.granary.testing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails;
@@ -15,6 +16,7 @@ import org.springframework.session.data.redis.RedisSessionRepository;
 
 /** A Spring Boot application with sessions: a user is logged out after half an hour without a request, and not before. */
 @GranaryTest
+@Tag("system")
 class SpringSessionExampleTest {
 
     @Test

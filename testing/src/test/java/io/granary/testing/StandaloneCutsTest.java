@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisConnectionException;
@@ -22,6 +23,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
 
 /** What clients of the standalone server inside a cluster see when the network between its nodes is cut. */
 @GranaryTest(directives = {"--cluster-write-quorum", "majority"})
+@Tag("system")
 class StandaloneCutsTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -13,10 +13,12 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How commands wait until all nodes have what was restored. */
+@Tag("system")
 class ArrivalTest {
 
     private static final int TIMEOUT_MS = 10_000;

@@ -17,12 +17,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real nodes, as {@code granary up} and {@code down} run them. */
-@Tag("distribution")
 class LocalClusterTest {
 
     private static final int NODES = 4;

@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A continuous backup, and the restoration of its seconds. */
+@Tag("system")
 class ContinuousBackupTest {
 
     private static final int TIMEOUT_MS = 20_000;

@@ -18,12 +18,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisClusterClient;
 
 /** Clients write in all shards during a continuous backup, while a primary fails and slots move. */
+@Tag("system")
 class EverySecondTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);

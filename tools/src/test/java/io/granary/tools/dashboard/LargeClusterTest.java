@@ -8,9 +8,11 @@ import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** 300 nodes, of which one stops answering. */
+@Tag("system")
 class LargeClusterTest {
 
     private static final int NODES = 300;

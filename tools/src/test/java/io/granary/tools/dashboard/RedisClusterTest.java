@@ -14,10 +14,12 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster of redis-server 7.0: three primaries with a replica each. */
+@Tag("system")
 class RedisClusterTest {
 
     private static final int NODES = 6;

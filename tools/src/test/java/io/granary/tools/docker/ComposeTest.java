@@ -31,7 +31,7 @@ import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.exceptions.JedisException;
 
 /** The image and the compose file as users have them: one cluster, told from its first start to its end. */
-@Tag("docker")
+@Tag("system")
 @EnabledIfEnvironmentVariable(named = "TESTCONTAINERS_RYUK_DISABLED", matches = "true",
         disabledReason = "Testcontainers wants to be told what tools/pom.xml tells it")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -15,12 +15,14 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The image's {@code redis-cli}, run by busybox as in the image, on two nodes with a password. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class StandInForRedisCliTest {
 
     private static final int TIMEOUT_MS = 5000;

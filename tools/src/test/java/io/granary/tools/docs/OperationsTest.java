@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Every command of the manual is run in order, and prints what the page says. {@code -Dgranary.story=name} runs one story.
  */
-@Tag("distribution")
+@Tag("system")
 class OperationsTest {
 
     private static final Path REPOSITORY = Path.of("").toAbsolutePath().getParent();

@@ -4,19 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
-import io.granary.tools.client.Access;
 import io.granary.tools.dashboard.PageClient;
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** {@code granary dashboard} on a cluster with a password, and what its page orders. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class DashboardVerbTest {
 
     private static final String PASSWORD = "open sesame";

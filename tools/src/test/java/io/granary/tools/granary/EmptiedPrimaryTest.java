@@ -8,11 +8,13 @@ import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A primary that gives its last slot away becomes a replica, and answers LOADING while it gets the data of its primary. */
+@Tag("system")
 class EmptiedPrimaryTest extends EmbeddedStories {
 
     private static final int KEYS = 600;

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A backup with a value of every type and every property (expiring members, limits, protected keys), in databases of the cluster and of its
  * standalone servers. It comes back in a new cluster, in which the slots are distributed differently. An import brings the same values.
  */
+@Tag("system")
 class EveryValueInBackupTest extends EmbeddedStories {
 
     private static final int DATABASE = 2;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The built distribution on a host where no native library can be loaded from {@code /tmp}. */
-@Tag("distribution")
+@Tag("system")
 @Timeout(60)
 @EnabledOnOs(OS.LINUX)
 class HardenedHostTest {

@@ -10,12 +10,14 @@ import io.granary.tools.client.Connection;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Three hosts with two nodes each: loopback addresses of one machine, as Linux has them without being asked. */
 @EnabledOnOs(OS.LINUX)
+@Tag("system")
 class HostsTest {
 
     private static final List<String> HOSTS = List.of("127.0.0.1", "127.0.0.2", "127.0.0.3");

@@ -12,10 +12,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A backup that the user ends with Ctrl-C. */
+@Tag("system")
 class InterruptedBackupTest extends EmbeddedStories {
 
     private static final int KEYS = 500;

@@ -7,10 +7,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A value that the CLI's heap would not hold as often as it is handed on. */
+@Tag("system")
 class LargeValueTest extends EmbeddedStories {
 
     private static final int BYTES = 30_000_000;

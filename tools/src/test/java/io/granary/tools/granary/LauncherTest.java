@@ -31,7 +31,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code bin/granary} as a program calls it. */
-@Tag("distribution")
 class LauncherTest {
 
     private static final int TIMEOUT_MS = 5000;
@@ -83,6 +82,7 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("system")
     void shutdownHasNoReplyIfItWorks() throws IOException {
         int port = NodePorts.next();
         try {
@@ -96,6 +96,7 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("system")
     void aClusterWithAPasswordIsStartedToo() throws IOException {
         int port = NodePorts.next();
         Path configuration = folder.resolve("data/" + port + "/granary.conf");
@@ -110,6 +111,7 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("system")
     void newNodesGetTheUserAndThePasswordAndOthersMustHaveOne() throws IOException {
         int port = NodePorts.next(2);
         String password = "pass \"word\" é";
@@ -137,6 +139,7 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("system")
     void aRuleThatLocksOutTheToolsIsNamedAndCanBeChanged() throws IOException {
         int port = NodePorts.next();
         try {
@@ -167,6 +170,7 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("system")
     void theLineOfTheFileIsNamedThatLocksOutTheTools() throws IOException {
         int port = NodePorts.next();
         try {
@@ -184,6 +188,7 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("system")
     void aCopyOfARunningClusterHasItsData() throws IOException {
         int port = NodePorts.next();
         String copy = folder.resolve("copy-of-data").toString();
@@ -206,6 +211,7 @@ class LauncherTest {
 
     /** The shell runs them as they are printed, in the same folder, here one without {@code bin}. */
     @Test
+    @Tag("system")
     void theSuggestedCommandsRun() throws IOException {
         String port = Integer.toString(NodePorts.next());
         Path data = folder.resolve("else where");

@@ -6,11 +6,13 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** With one of two primaries no replica can be elected, so the operator has to promote one. */
 @Timeout(120)
+@Tag("system")
 class LostMajorityTest extends EmbeddedStories {
 
     @Test

@@ -11,9 +11,11 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code failover}, {@code add-node} and {@code del-node} on three primaries with a replica each. */
+@Tag("system")
 class MembershipVerbsTest {
 
     private static final int TIMEOUT_MS = 5000;

@@ -13,9 +13,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Slots moved by our CLI between nodes of ours. */
+@Tag("system")
 final class MovesInGranaryTest extends RebalanceStories {
 
     @Override

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Slots moved by our CLI between nodes of ours and redis-server, key by key. */
-@Tag("distribution")
+@Tag("soak")
 final class MovesInMixedClusterTest extends MoveStories {
 
     private static final int NODE_TIMEOUT_MS = 5000;

@@ -20,9 +20,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Slots moved by our CLI in a cluster of redis-server alone, key by key. */
+@Tag("system")
 final class MovesInRedisTest extends RebalanceStories {
 
     private static final int NODES = 4;
@@ -42,6 +44,7 @@ final class MovesInRedisTest extends RebalanceStories {
     }
 
     @Test
+    @Tag("soak")
     void goesOnAfterTheCliWasKilled() throws IOException, InterruptedException {
         goesOnAfterTheCliWasKilled(20_000, 1, true);
     }

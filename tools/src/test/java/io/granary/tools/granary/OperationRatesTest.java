@@ -10,9 +10,11 @@ import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands a second, as {@code top} counts them. */
+@Tag("system")
 class OperationRatesTest {
 
     private static final Access ACCESS = new Access(null, "open sesame", 10_000);

@@ -1,11 +1,11 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.conformance.TestNode;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.RedisServer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SingleServerUndoTest {
@@ -26,8 +26,8 @@ class SingleServerUndoTest {
     }
 
     @Test
+    @Tag("system")
     void anotherServerIsNamed() {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         try (RedisServer server = RedisServer.start()) {
             assertThat(Run.expecting(1, "undo", "127.0.0.1:" + server.port()).err())
                     .contains("node 127.0.0.1:" + server.port()).contains("it cannot undo FLUSHALL: ERR unknown command");

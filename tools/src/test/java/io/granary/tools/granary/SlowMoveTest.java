@@ -6,9 +6,11 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.tools.client.Address;
 import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A move whose snapshot takes longer than the CLI would wait for an answer: it gets on all the time, and tells so. */
+@Tag("system")
 class SlowMoveTest extends EmbeddedStories {
 
     private static final int KEYS = 6000;

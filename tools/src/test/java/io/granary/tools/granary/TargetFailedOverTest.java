@@ -16,9 +16,11 @@ import io.granary.tools.plan.SlotCosts;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A slot that goes the classic way to a primary whose replica takes over meanwhile. */
+@Tag("system")
 class TargetFailedOverTest extends EmbeddedStories {
 
     private static final Access ACCESS = Access.within(5000);

@@ -10,10 +10,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code top} on a terminal, which {@code script} makes. */
+@Tag("system")
 class TopVerbTest extends EmbeddedStories {
 
     private static final String RESTORED = "terminal: ";

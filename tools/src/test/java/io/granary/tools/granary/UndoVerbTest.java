@@ -16,10 +16,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** {@code granary undo} brings back the keys of all primaries, whatever has happened since FLUSHALL. */
+@Tag("system")
 class UndoVerbTest extends EmbeddedStories {
 
     private static final int KEYS = 3000;

@@ -9,6 +9,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -190,6 +191,7 @@ class UsageTest {
     }
 
     @Test
+    @Tag("system")
     void theCompletionIsAScriptThatBashCanRead() throws IOException, InterruptedException {
         Run run = Run.expecting(0, "completion", "bash");
         assertThat(run.out()).contains("set-timeout").contains("--only-primaries").contains("complete -F");

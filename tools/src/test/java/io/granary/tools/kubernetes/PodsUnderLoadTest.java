@@ -29,7 +29,7 @@ class PodsUnderLoadTest {
     }
 
     @Test
-    @Tag("distribution")
+    @Tag("system")
     void noWriteIsLostWhenPodsAreDeleted() throws IOException, InterruptedException {
         try (PodsUnderLoad pods = new PodsUnderLoad(folder, REPOSITORY, manifests())) {
             pods.take("a primary is deleted", kubernetes -> kubernetes.delete(0));

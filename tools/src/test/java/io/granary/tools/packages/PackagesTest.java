@@ -27,7 +27,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The packages for Linux as a server has them: in a folder that no user may change, and without a JDK. */
-@Tag("distribution")
+@Tag("system")
 @Timeout(60)
 @EnabledOnOs(OS.LINUX)
 class PackagesTest {

@@ -10,12 +10,14 @@ import io.granary.tools.granary.Run;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Values of all types change while a backup is taken, slots are rebalanced and a primary is killed. In the end every replica has
  * what its primary has, and so has a backup.
  */
+@Tag("soak")
 class AllTypesUnderLoadTest extends ThreeShards {
 
     private static final int CLIENTS = 4;

@@ -53,36 +53,24 @@ class ClassicMoveStoriesTest extends ThreeShards {
     }
 
     @Order(1)
-    @ParameterizedTest
-    @CsvSource({"SOURCE, 50", "TARGET, 10", "CLI, 90"})
-    void acknowledgedWritesSurviveAnInterruptedMove(Victim victim, int percent) throws IOException {
-        dies(victim, percent);
+    @Test
+    void acknowledgedWritesSurviveAnInterruptedMove() throws IOException {
+        dies(Victim.SOURCE, 50);
     }
 
     @Tag("soak")
     @Order(2)
     @ParameterizedTest
-    @CsvSource({"SOURCE, 10", "SOURCE, 90", "TARGET, 50", "TARGET, 90", "CLI, 10", "CLI, 50"})
+    @CsvSource({"SOURCE, 10", "SOURCE, 90", "TARGET, 10", "TARGET, 50", "TARGET, 90", "CLI, 10", "CLI, 50", "CLI, 90"})
     void acknowledgedWritesSurviveInterruptionsAtOtherMoments(Victim victim, int percent) throws IOException {
         dies(victim, percent);
     }
 
+    @Tag("soak")
     @Order(5)
     @ParameterizedTest
-    @ValueSource(ints = 50)
+    @ValueSource(ints = {10, 50, 90})
     void ourCliDiesAndTheSameCommandEndsWhatItBegan(int percent) throws IOException {
-        ourCliDies(percent);
-    }
-
-    @Tag("soak")
-    @Order(6)
-    @ParameterizedTest
-    @ValueSource(ints = {10, 90})
-    void ourCliDiesAtAnotherMoment(int percent) throws IOException {
-        ourCliDies(percent);
-    }
-
-    private void ourCliDies(int percent) throws IOException {
         SlotOwners owners = new SlotOwners(cluster);
         TrialNode from = owners.of(OUR_MOVED.first());
         TrialNode to = owners.anotherThan(OUR_MOVED.first());

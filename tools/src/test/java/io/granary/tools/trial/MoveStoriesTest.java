@@ -56,7 +56,7 @@ class MoveStoriesTest extends ThreeShards {
     }
 
     @ParameterizedTest
-    @CsvSource({"SOURCE,50", "TARGET,50", "SOURCE,failover-paused", "TARGET,failover-paused"})
+    @CsvSource({"TARGET,50", "SOURCE,failover-paused"})
     void aNodeDiesInTheMiddleOfAMove(Side victim, String moment) throws IOException {
         killNode(victim, moment);
     }
@@ -64,8 +64,8 @@ class MoveStoriesTest extends ThreeShards {
     @Tag("soak")
     @ParameterizedTest
     @CsvSource({
-        "SOURCE,10", "TARGET,10", "SOURCE,90", "TARGET,90", "SOURCE,replicating", "TARGET,replicating",
-        "SOURCE,failover-granted", "TARGET,failover-granted", "SOURCE,success", "TARGET,success"
+        "SOURCE,10", "TARGET,10", "SOURCE,50", "SOURCE,90", "TARGET,90", "SOURCE,replicating", "TARGET,replicating",
+        "TARGET,failover-paused", "SOURCE,failover-granted", "TARGET,failover-granted", "SOURCE,success", "TARGET,success"
     })
     void aNodeDiesAtAnotherMoment(Side victim, String moment) throws IOException {
         killNode(victim, moment);
@@ -86,20 +86,10 @@ class MoveStoriesTest extends ThreeShards {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = "50")
-    void theCliDiesAndTheSameCommandEndsWhatItBegan(String moment) throws IOException {
-        killCli(moment);
-    }
-
     @Tag("soak")
     @ParameterizedTest
-    @ValueSource(strings = {"10", "90", "failover-paused", "success"})
-    void theCliDiesAtAnotherMoment(String moment) throws IOException {
-        killCli(moment);
-    }
-
-    private void killCli(String moment) throws IOException {
+    @ValueSource(strings = {"10", "50", "90", "failover-paused", "success"})
+    void theCliDiesAndTheSameCommandEndsWhatItBegan(String moment) throws IOException {
         String[] command = {"reshard", source.address().toString(), "--to", target.address().toString(), "--ranges",
             MOVED.toString(), "--yes"};
         try (CheckedLoad load = CheckedLoad.start(addresses(), MOVED::contains, 2, 100, 1_000_000)) {

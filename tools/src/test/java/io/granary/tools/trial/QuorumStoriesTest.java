@@ -52,6 +52,7 @@ class QuorumStoriesTest extends ClusterStories {
     }
 
     @Test
+    @Tag("soak")
     void aPrimaryThatStandsStillLosesNothingEither() throws IOException {
         assertThat(Trials.pause(cluster).loss().lost()).isZero();
     }

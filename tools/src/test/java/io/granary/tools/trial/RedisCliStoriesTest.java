@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What operators do to shards with the real redis-cli: create them, take their snapshots, back the cluster up. */
-@Tag("distribution")
+@Tag("system")
 class RedisCliStoriesTest {
 
     private static final int NODE_TIMEOUT_MS = 5000;
@@ -45,6 +45,7 @@ class RedisCliStoriesTest {
     }
 
     @Test
+    @Tag("soak")
     void threeOfOursAndThreeOfRedisAreCreatedAndBackedUp() throws IOException {
         try (TrialCluster cluster =
                 create(List.of(granary, RedisTools.server(), granary, RedisTools.server(), granary, RedisTools.server()))) {

@@ -45,6 +45,7 @@ class ShardStoriesTest extends ThreeShards {
 
     @Test
     @Order(2)
+    @Tag("soak")
     void aPrimaryStandsStillAndItsReplicaTakesOver() throws IOException {
         pausePrimary();
     }
@@ -58,6 +59,7 @@ class ShardStoriesTest extends ThreeShards {
 
     @Test
     @Order(2)
+    @Tag("soak")
     void workersDoEachJobOnceAlthoughAPrimaryIsKilled() throws IOException {
         long seed = Long.getLong("granary.seed", System.nanoTime() & 0xFFFFFF);
         TrialNode victim = cluster.primaries().getFirst();
@@ -145,6 +147,7 @@ class ShardStoriesTest extends ThreeShards {
 
     @Test
     @Order(8)
+    @Tag("soak")
     void allNodesCrashAndComeBackWithTheirFiles() throws IOException {
         crashAllNodes();
     }
@@ -156,6 +159,7 @@ class ShardStoriesTest extends ThreeShards {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     @Order(9)
+    @Tag("soak")
     void oneNodeAfterTheOtherIsRestartedAndHandsOverBefore(boolean keepsFiles) throws IOException {
         restartNodeByNode(keepsFiles);
     }

@@ -11,9 +11,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A move that ends early, for whatever reason, leaves the slots where they were and nothing at the target. */
+@Tag("system")
 class SlotMovesCutShortTest extends MovingSlots {
 
     /** The order in which a move comes to keys. */

@@ -10,11 +10,13 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Slots move from primary to primary with all their data, while clients go on. */
+@Tag("system")
 class SlotMovesTest extends MovingSlots {
 
     private static final int BIG_BYTES = 50_000_000;

@@ -22,10 +22,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Slots move key by key between two primaries of Redis, whose messages on the bus may be late. */
+@Tag("system")
 class SlotsOnASlowBusTest {
 
     private static final Access ACCESS = Access.within(10_000);
