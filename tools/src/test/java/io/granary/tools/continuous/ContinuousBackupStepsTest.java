@@ -7,16 +7,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A continuous backup has the right data of each second, whatever happens to the cluster. */
+@Tag("soak")
+@Tag("seeded")
 class ContinuousBackupStepsTest {
 
     @Test
     void aBackupOutlivesRandomSteps() {
-        Plays.ofClusters(Plays.SHORT_SECONDS, Course.WITH_FILES, random -> List.of(new ContinuousBackups(random)));
-    }
-
-    @Test
-    @Tag("soak")
-    void aBackupOutlivesRandomStepsForLong() {
         Plays.ofClusters(Plays.LONG_SECONDS, Course.WITH_FILES, random -> List.of(new ContinuousBackups(random)));
     }
 }

@@ -26,6 +26,7 @@ import redis.clients.jedis.RedisClusterClient;
 
 /** Clients write in all shards during a continuous backup, while a primary fails and slots move. */
 @Tag("system")
+@Tag("seeded")
 class EverySecondTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -38,7 +39,7 @@ class EverySecondTest {
 
     @Test
     void addsUpAndHasTheLastConfirmedWrite() throws IOException {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("granary.seed", 1);
         System.out.println("seed " + seed);
         long first;
         long last;

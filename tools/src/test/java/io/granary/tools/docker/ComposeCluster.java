@@ -39,17 +39,6 @@ final class ComposeCluster implements AutoCloseable {
                         .withEnv(variables).withPull(false).withRemoveVolumes(false);
     }
 
-    /** Why there can be no such cluster on this machine; null if there can. */
-    static String obstacle(Path root) throws IOException, InterruptedException {
-        if (!DockerClientFactory.instance().isDockerAvailable()) {
-            return "no Docker to be reached";
-        }
-        if (!succeeds("docker", "compose", "version") && !succeeds("docker-compose", "version")) {
-            return "neither docker compose nor docker-compose installed";
-        }
-        return Files.exists(root.resolve("target/dist/lib/built")) ? null : "no target/dist: mvnw package makes it";
-    }
-
     /** Builds the image and the first containers; returns before they serve. */
     static ComposeCluster of(Path root) throws IOException, InterruptedException {
         Path log = root.resolve("target/build-image-test.log");

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
+import org.testcontainers.DockerClientFactory;
 import org.testcontainers.containers.Container.ExecResult;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.utility.MountableFile;
@@ -32,12 +32,11 @@ import redis.clients.jedis.exceptions.JedisException;
 
 /** The image and the compose file as users have them: one cluster, told from its first start to its end. */
 @Tag("system")
-@EnabledIfEnvironmentVariable(named = "TESTCONTAINERS_RYUK_DISABLED", matches = "true",
-        disabledReason = "Testcontainers wants to be told what tools/pom.xml tells it")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ComposeTest {
 
+    private static final String NO_DOCKER = "ComposeTest is skipped, because no Docker answers";
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final int KEYS = 100;
     private static final long IMAGE_BYTES_MAX = 125_000_000;
@@ -52,8 +51,11 @@ class ComposeTest {
         while (!root.resolve("docker-compose.yml").toFile().exists()) {
             root = root.getParent();
         }
-        String obstacle = ComposeCluster.obstacle(root);
-        assumeTrue(obstacle == null, () -> "The compose file is not tried: " + obstacle);
+        assertThat(System.getenv("TESTCONTAINERS_RYUK_DISABLED")).as("the variables for Testcontainers in tools/pom.xml").isEqualTo("true");
+        assumeTrue(DockerClientFactory.instance().isDockerAvailable(), () -> {
+            System.out.println(NO_DOCKER);
+            return NO_DOCKER;
+        });
         cluster = ComposeCluster.of(root);
         cluster.up();
     }

@@ -1,9 +1,9 @@
 package io.granary.tools.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.slots.tier.Programs;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -37,9 +36,7 @@ class StandInForRedisCliTest {
 
     @BeforeAll
     void start(@TempDir Path folder) throws IOException {
-        busybox = Stream.of(System.getenv("PATH").split(":")).map(each -> Path.of(each, "busybox"))
-                .filter(Files::isExecutable).findFirst().orElse(null);
-        assumeTrue(busybox != null, "busybox is not installed: apt install busybox-static");
+        busybox = Programs.find("busybox");
         tools = folder;
         for (String tool : List.of("nc", "sed", "tr")) {
             Files.createSymbolicLink(folder.resolve(tool), busybox);

@@ -2,9 +2,9 @@ package io.granary.tools.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.embedded.NodePorts;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,12 +26,15 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Every command of the manual is run in order, and prints what the page says. {@code -Dgranary.story=name} runs one story.
  */
 @Tag("system")
+@EnabledOnOs(OS.LINUX)
 class OperationsTest {
 
     private static final Path REPOSITORY = Path.of("").toAbsolutePath().getParent();
@@ -60,10 +63,7 @@ class OperationsTest {
 
     @BeforeAll
     static void prepare() throws IOException {
-        assumeTrue(Files.exists(Path.of("/proc/self/cwd")), "needs Linux's /proc to end what the page starts");
-        List<String> missing = TOOLS.stream().filter(tool -> Stream.of(System.getenv("PATH").split(":"))
-                .noneMatch(each -> Files.isExecutable(Path.of(each, tool)))).toList();
-        assumeTrue(missing.isEmpty(), "not installed: " + missing);
+        TOOLS.forEach(Programs::find);
         programs = TestDistribution.builtOrIn(folder.resolve("distribution"), REPOSITORY);
     }
 

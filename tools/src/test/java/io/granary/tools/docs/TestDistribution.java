@@ -1,5 +1,7 @@
 package io.granary.tools.docs;
 
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -15,6 +17,13 @@ import java.util.stream.Stream;
 public final class TestDistribution {
 
     private TestDistribution() {}
+
+    /** The built distribution. The build names it in the system property {@code granary.dist}. */
+    public static Path built() {
+        String built = System.getProperty("granary.dist");
+        assertNotNull(built, "this test needs the built distribution: -Dgranary.dist=FOLDER");
+        return Path.of(built);
+    }
 
     /** The bin folder of the built distribution if the system property {@code granary.dist} names one, or else of one in {@code folder}. */
     static Path builtOrIn(Path folder, Path repository) throws IOException {

@@ -2,17 +2,14 @@ package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.File;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.Assumptions;
 import org.openqa.selenium.By;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriverService;
@@ -45,18 +42,8 @@ final class Browser implements AutoCloseable {
         driver = new RemoteWebDriver(service.getUrl(), options);
     }
 
-    /** Skips the test on a machine without chromium. */
     static Browser start(Path profile) throws IOException {
-        Optional<Path> chromium = find("chromium");
-        Optional<Path> chromedriver = find("chromedriver");
-        Assumptions.assumeTrue(chromium.isPresent() && chromedriver.isPresent(),
-                "chromium and chromedriver are not installed (Debian: apt install chromium chromium-driver)");
-        return new Browser(chromium.orElseThrow(), chromedriver.orElseThrow(), profile);
-    }
-
-    private static Optional<Path> find(String program) {
-        return Arrays.stream(System.getenv("PATH").split(File.pathSeparator))
-                .map(folder -> Path.of(folder, program)).filter(Files::isExecutable).findFirst();
+        return new Browser(Programs.find("chromium"), Programs.find("chromedriver"), profile);
     }
 
     private static boolean isRoot() throws IOException {

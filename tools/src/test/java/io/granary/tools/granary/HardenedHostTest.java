@@ -1,12 +1,11 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.embedded.NodePorts;
+import io.granary.tools.docs.TestDistribution;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,15 +27,14 @@ class HardenedHostTest {
 
     /** Starts a node, and returns its log until it accepts connections. */
     private String log(String javaOptions, String... directives) throws IOException {
-        String dist = System.getProperty("granary.dist");
-        assumeTrue(dist != null && Files.exists(Path.of(dist, "lib/native")), "there is no built distribution");
+        Path dist = TestDistribution.built();
         List<String> command = new ArrayList<>(List.of(
                 dist + "/bin/granary-server", "--bind", "127.0.0.1", "--port", Integer.toString(NodePorts.next()),
                 "--dir", folder.toString(), "--save", ""));
         command.addAll(List.of(directives));
         ProcessBuilder launcher = new ProcessBuilder(command).redirectErrorStream(true);
         launcher.environment().put("JAVA25_HOME", System.getProperty("java.home"));
-        // Netty would unpack its libraries into this folder, and nobody can create a file there.
+        // Netty would unpack its libraries into this folder, in which no process can create a file.
         launcher.environment().put("JAVA_OPTS", "-Dio.netty.native.workdir=/proc " + javaOptions);
         Process node = launcher.start();
         StringBuilder log = new StringBuilder();

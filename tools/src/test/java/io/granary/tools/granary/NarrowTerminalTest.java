@@ -3,6 +3,7 @@ package io.granary.tools.granary;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,7 +28,8 @@ class NarrowTerminalTest extends EmbeddedStories {
     void aTableFitsAndStillNamesTheNodes(String verb, int columns, @TempDir Path folder) throws IOException {
         Path program = Files.writeString(folder.resolve("program"), "stty cols " + columns + " rows 20\n"
                 + String.join(" ", CliProcess.command(verb, cluster.node(0).address())) + "\n");
-        Process terminal = new ProcessBuilder("script", "-qc", "sh " + program, "/dev/null").redirectErrorStream(true).start();
+        Process terminal = new ProcessBuilder(Programs.find("script").toString(), "-qc", "sh " + program, "/dev/null")
+                .redirectErrorStream(true).start();
         terminal.getOutputStream().close();
         String page = new String(terminal.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(page).contains(cluster.node(0).address(), cluster.node(1).address());

@@ -3,6 +3,7 @@ package io.granary.tools.granary;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +31,8 @@ class TopVerbTest extends EmbeddedStories {
         Path program = Files.writeString(folder.resolve("program"), "stty cols 50 rows 20\n"
                 + String.join(" ", CliProcess.command("top", cluster.node(0).address(), "--interval", "60"))
                 + "\nended=$?\nstty -a | grep -o ' icanon' && echo '" + RESTORED + "'$ended\n");
-        Process terminal = new ProcessBuilder("script", "-qc", "sh " + program, "/dev/null").redirectErrorStream(true).start();
+        Process terminal = new ProcessBuilder(Programs.find("script").toString(), "-qc", "sh " + program, "/dev/null")
+                .redirectErrorStream(true).start();
         try {
             String page = readUntil(terminal.getInputStream(), "slots served");
             assertThat(page).contains("q quits").containsPattern("node +.*state").doesNotContain("clients")

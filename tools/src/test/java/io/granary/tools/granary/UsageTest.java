@@ -3,6 +3,7 @@ package io.granary.tools.granary;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.system.Version;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -198,7 +199,7 @@ class UsageTest {
         assertThat(Run.expecting(0, "completion", "zsh").out()).contains("bashcompinit");
 
         Path script = Files.writeString(folder.resolve("granary.bash"), run.out());
-        Process bash = new ProcessBuilder("bash", "-n", script.toString()).inheritIO().start();
+        Process bash = new ProcessBuilder(Programs.find("bash").toString(), "-n", script.toString()).inheritIO().start();
         assertThat(bash.waitFor()).isZero();
     }
 

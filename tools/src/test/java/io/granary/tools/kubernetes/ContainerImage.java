@@ -1,7 +1,6 @@
 package io.granary.tools.kubernetes;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
+import io.granary.tools.docs.TestDistribution;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,10 +12,9 @@ record ContainerImage(Path folder) {
 
     private static final List<String> PROGRAMS = List.of("entrypoint", "healthcheck", "redis-cli");
 
-    /** Lays out the image in a new folder. Skips the test if there is no built distribution. */
+    /** Lays out the image in a new folder. */
     static ContainerImage in(Path folder, Path repository) throws IOException {
-        String built = System.getProperty("granary.dist");
-        assumeTrue(built != null && Files.exists(Path.of(built, "lib/built")), "there is no built distribution");
+        String built = TestDistribution.built().toString();
         Path bin = Files.createDirectories(folder.resolve("bin"));
         try (Stream<Path> launchers = Files.list(Path.of(built, "bin"))) {
             for (Path launcher : launchers.toList()) {

@@ -1,7 +1,5 @@
 package io.granary.tools.kubernetes;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.CoercionAction;
@@ -16,6 +14,7 @@ import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
@@ -56,24 +55,15 @@ record Manifests(List<HasMetadata> objects) {
         }
     }
 
-    /** Builds a folder with {@code kubectl kustomize}. Skips the test if kubectl is not installed. */
+    /** Builds a folder with {@code kubectl kustomize}. */
     static Manifests built(Path folder) throws IOException, InterruptedException {
-        assumeTrue(isInstalled(), "kubectl is not installed");
-        Process kubectl = new ProcessBuilder("kubectl", "kustomize", folder.toString()).redirectError(Redirect.INHERIT).start();
+        Process kubectl = new ProcessBuilder(Programs.find("kubectl").toString(), "kustomize", folder.toString())
+                .redirectError(Redirect.INHERIT).start();
         String yaml = new String(kubectl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (kubectl.waitFor() != 0) {
             throw new IOException("kubectl kustomize " + folder + " failed");
         }
         return parse(yaml);
-    }
-
-    private static boolean isInstalled() throws InterruptedException {
-        try {
-            return new ProcessBuilder("kubectl", "version", "--client").redirectErrorStream(true).redirectOutput(Redirect.DISCARD)
-                    .start().waitFor() == 0;
-        } catch (IOException _) {
-            return false;
-        }
     }
 
     static Manifests parse(String yaml) throws IOException {

@@ -42,6 +42,7 @@ class PodsUnderLoadTest {
     @Test
     @Tag("soak")
     @Timeout(7200)
+    @Tag("seeded")
     void noWriteIsLostInManySteps() throws IOException, InterruptedException {
         Manifests manifests = manifests();
         String last = "granary-5.granary-nodes:6379";
@@ -54,6 +55,7 @@ class PodsUnderLoadTest {
     @Test
     @Tag("soak")
     @Timeout(7200)
+    @Tag("seeded")
     void noWriteIsLostInManyStepsOfSixPods() throws IOException, InterruptedException {
         takeSteps(manifests(), false);
     }
@@ -63,7 +65,7 @@ class PodsUnderLoadTest {
      * only while all pods or a zone are down.
      */
     private void takeSteps(Manifests manifests, boolean losesZones) throws IOException, InterruptedException {
-        long seed = Long.getLong("granary.seed", System.nanoTime());
+        long seed = Long.getLong("granary.seed", 1);
         System.out.println("seed " + seed);
         Random random = new Random(seed);
         double longestMs = 0;

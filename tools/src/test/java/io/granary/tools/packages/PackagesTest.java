@@ -1,12 +1,13 @@
 package io.granary.tools.packages;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.system.Version;
+import io.granary.slots.tier.Programs;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.docs.TestDistribution;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -14,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -57,10 +59,10 @@ class PackagesTest {
     }
 
     private static Path built(String pattern) throws IOException {
-        String dist = System.getProperty("granary.dist");
-        assumeTrue(dist != null && Files.exists(Path.of(dist, "runtime")), "there is no distribution with its own Java");
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(Path.of(dist).getParent(), pattern)) {
-            return files.iterator().next();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(TestDistribution.built().getParent(), pattern)) {
+            Iterator<Path> found = files.iterator();
+            assertThat(found).as("the build has made %s", pattern).hasNext();
+            return found.next();
         }
     }
 
@@ -112,10 +114,10 @@ class PackagesTest {
 
     @Test
     void theNodeOfTheDebianPackageServesOnlyItsMachine() throws Exception {
-        assumeTrue(Files.exists(Path.of("/usr/bin/dpkg-deb")), "dpkg-deb is not installed");
+        Path dpkg = Programs.find("dpkg-deb");
         Path debianPackage = built("granary_*.deb");
-        assertThat(run("dpkg-deb", "--field", debianPackage, "Version")).isEqualTo(Version.GRANARY + "\n");
-        run("dpkg-deb", "--extract", debianPackage, installed);
+        assertThat(run(dpkg, "--field", debianPackage, "Version")).isEqualTo(Version.GRANARY + "\n");
+        run(dpkg, "--extract", debianPackage, installed);
         setPermissions("r-xr-xr-x");
 
         String packaged = Files.readString(installed.resolve("etc/granary/granary.conf"));

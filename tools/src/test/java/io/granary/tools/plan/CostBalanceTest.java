@@ -11,10 +11,13 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("seeded")
 final class CostBalanceTest {
 
+    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
     private static final int RUNS = 100;
 
     private static SlotCosts costs(IntToLongFunction each) {
@@ -65,7 +68,7 @@ final class CostBalanceTest {
 
     @Test
     void sharesAreWithinTheThresholdAndNoSlotIsLost() {
-        for (int seed = 0; seed < RUNS; seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
             Random random = new Random(seed);
             List<Holder> holders = Holders.random(random);
             SlotCosts costs = costs(_ -> 20 + random.nextInt(80) + (random.nextInt(200) == 0 ? 1500 : 0));
@@ -85,7 +88,7 @@ final class CostBalanceTest {
 
     @Test
     void noMoreIsMovedThanTheSurpluses() {
-        for (int seed = 0; seed < RUNS; seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
             Random random = new Random(seed);
             List<Holder> holders = Holders.random(random);
             SlotCosts costs = costs(_ -> 20 + random.nextInt(80));

@@ -9,10 +9,13 @@ import io.granary.slots.SlotSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("seeded")
 final class SlotBalanceTest {
 
+    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
     private static final int RUNS = 300;
 
     private static final List<Holder> THREE_FULL_THREE_EMPTY = List.of(
@@ -54,7 +57,7 @@ final class SlotBalanceTest {
 
     @Test
     void everyShareIsExactAndNoPlanWithFewerMovedSlotsExists() {
-        for (int seed = 0; seed < RUNS; seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
             List<Holder> holders = Holders.random(new Random(seed));
             Plan plan = Rebalance.bySlots(holders, 0);
             Map<String, SlotSet> after = plan.after(holders);
@@ -79,7 +82,7 @@ final class SlotBalanceTest {
 
     @Test
     void theSecondPlanIsEmpty() {
-        for (int seed = 0; seed < RUNS; seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
             List<Holder> holders = Holders.random(new Random(seed));
             Map<String, SlotSet> after = Rebalance.bySlots(holders, 0).after(holders);
             List<Holder> balanced = holders.stream()

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
  * what its primary has, and so has a backup.
  */
 @Tag("soak")
+@Tag("seeded")
 class AllTypesUnderLoadTest extends ThreeShards {
 
     private static final int CLIENTS = 4;
@@ -27,7 +28,8 @@ class AllTypesUnderLoadTest extends ThreeShards {
 
     @Test
     void allNodesAgreeInTheEnd() throws IOException {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("granary.seed", 1);
+        System.out.println("seed " + seed);
         String any = cluster.nodes().getFirst().address().toString();
         try (CollectionLoad load = CollectionLoad.start(
                 cluster.nodes().stream().map(TrialNode::address).toList(), CLIENTS, seed)) {

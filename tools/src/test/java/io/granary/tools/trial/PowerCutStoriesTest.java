@@ -9,10 +9,12 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** All nodes of a cluster with append-only files lose their power at once, under load. */
+@Tag("seeded")
 class PowerCutStoriesTest extends ClusterStories {
 
     private static final int NODES = 6;
@@ -29,7 +31,8 @@ class PowerCutStoriesTest extends ClusterStories {
     @ParameterizedTest
     @CsvSource({"always, 0", "everysec, 1300"})
     void theClusterFormsAgainAndHasWhatWasOnDisk(String sync, long lostMsMax) throws IOException {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("granary.seed", 1);
+        System.out.println("seed " + seed);
         SplittableRandom random = new SplittableRandom(seed);
         cluster.awaitSettled();
         for (TrialNode node : cluster.nodes()) {

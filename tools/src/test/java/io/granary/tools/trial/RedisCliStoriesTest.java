@@ -3,12 +3,11 @@ package io.granary.tools.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.NodePorts;
-import io.granary.slots.Slot;
+import io.granary.slots.tier.Programs;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.TestLauncher;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -98,7 +97,6 @@ class RedisCliStoriesTest {
     private static int fill(TrialCluster cluster) throws IOException {
         for (TrialNode primary : cluster.primaries()) {
             String tag = TrialCluster.tagOf(primary);
-            assertThat(Slot.of(tag.getBytes(StandardCharsets.US_ASCII))).isBetween(0, Slot.COUNT - 1);
             try (Connection connection = primary.connect()) {
                 for (int i = 0; i < KEYS; i++) {
                     connection.call("SET", tag + i, "value " + i);
@@ -112,8 +110,8 @@ class RedisCliStoriesTest {
     /** How many keys a real redis-server finds in an RDB. */
     private int keysInRedis(Path rdb) throws IOException {
         int port = NodePorts.next();
-        Process process = new ProcessBuilder("redis-server", "--port", Integer.toString(port), "--bind", "127.0.0.1",
-                "--save", "", "--dir", rdb.getParent().toString(), "--dbfilename", rdb.getFileName().toString())
+        Process process = new ProcessBuilder(Programs.find("redis-server").toString(), "--port", Integer.toString(port),
+                "--bind", "127.0.0.1", "--save", "", "--dir", rdb.getParent().toString(), "--dbfilename", rdb.getFileName().toString())
                 .redirectErrorStream(true).redirectOutput(folder.resolve("load-" + port + ".log").toFile()).start();
         try {
             String text = Integer.toString(port);

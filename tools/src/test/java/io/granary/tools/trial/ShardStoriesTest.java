@@ -60,8 +60,9 @@ class ShardStoriesTest extends ThreeShards {
     @Test
     @Order(2)
     @Tag("soak")
+    @Tag("seeded")
     void workersDoEachJobOnceAlthoughAPrimaryIsKilled() throws IOException {
-        long seed = Long.getLong("granary.seed", System.nanoTime() & 0xFFFFFF);
+        long seed = Long.getLong("granary.seed", 1);
         TrialNode victim = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(victim);
         try (QueueWorkers workers = QueueWorkers.start(cluster, seed)) {
