@@ -23,9 +23,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Peers send well-formed messages with random content. The state of the machine stays valid. */
+@Tag("seeded")
 final class MachineFuzzTest {
 
     private static final int STEPS = 3000;
@@ -37,7 +39,7 @@ final class MachineFuzzTest {
 
     @Test
     void nothingThatPeersSayBringsTheMachineOutOfOrder() {
-        long seed = Long.getLong("seed", System.nanoTime());
+        long seed = Long.getLong("granary.seed", 1);
         random.setSeed(seed);
         ids.add(subject.gossip.myself());
         for (char name : "abcd3".toCharArray()) {

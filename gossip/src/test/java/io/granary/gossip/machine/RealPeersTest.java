@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The machine on a real bus with two real redis-servers. */
-@Tag("redis")
+@Tag("system")
 final class RealPeersTest {
 
     private static final int BUS_DISTANCE = 5000;

@@ -1,31 +1,28 @@
 package io.granary.gossip.machine;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.granary.slots.tier.Programs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A real redis-server in cluster mode. Tests that need one are skipped if it is not installed. */
+/** A real redis-server in cluster mode. */
 public final class RedisServer implements AutoCloseable {
-
-    private static final Path BINARY = Path.of("/usr/bin/redis-server");
 
     private final int port;
     private final Process process;
 
     /** The port of the bus is 5000 above the port for clients. */
     public RedisServer(int port, Path directory) throws IOException, InterruptedException {
-        assumeTrue(Files.isExecutable(BINARY), "no redis-server here");
         this.port = port;
         this.process = new ProcessBuilder(List.of(
-                        BINARY.toString(), "--port", String.valueOf(port), "--bind", "127.0.0.1",
+                        Programs.find("redis-server").toString(), "--port", String.valueOf(port), "--bind", "127.0.0.1",
                         "--cluster-enabled", "yes", "--cluster-port", String.valueOf(port + 5000),
                         "--cluster-node-timeout", "1000", "--save", "", "--daemonize", "no",
                         "--dir", directory.toString(), "--cluster-config-file", "nodes-" + port + ".conf"))
@@ -37,7 +34,7 @@ public final class RedisServer implements AutoCloseable {
                 ask("PING");
                 return;
             } catch (IOException _) {
-                assumeTrue(process.isAlive(), "redis-server does not start on port " + port);
+                assertTrue(process.isAlive(), "redis-server does not start on port " + port);
                 TimeUnit.MILLISECONDS.sleep(20);
             }
         }

@@ -208,7 +208,7 @@ final class NodesFileTest {
     }
 
     @Test
-    @Tag("redis")
+    @Tag("system")
     void redisServerReadsOurFile(@TempDir Path directory) throws Exception {
         Files.write(directory.resolve("nodes-22252.conf"), TEXT);
         try (RedisServer redis = new RedisServer(22252, directory)) {

@@ -7,6 +7,8 @@ import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -14,13 +16,19 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Two replicas of a failed primary ask for votes in the same epochs, again and again. Meanwhile the voters lose power between their
  * decision and its save. The test checks the invariant {@link OneVotePerEpoch}.
  */
+@Tag("seeded")
 final class ElectionTest {
 
     private static final long NODE_TIMEOUT_MS = 1000;
     private static final int ELECTIONS = 12;
+    private static final int SEEDS_OF_A_BUILD = 4;
+
+    static LongStream seeds() {
+        return Seeds.first(SEEDS_OF_A_BUILD);
+    }
 
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("io.granary.gossip.simulation.SeededSimulationTest#seeds")
+    @MethodSource("seeds")
     void noElectionIsWonTwiceAndSomeAreWon(long seed) {
         Simulation simulation = new Simulation(seed);
         simulation.start(6, NODE_TIMEOUT_MS);

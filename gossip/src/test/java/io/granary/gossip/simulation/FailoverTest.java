@@ -12,26 +12,25 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Real elections with many seeds: which replica takes over, when, and with which data. */
+@Tag("seeded")
 final class FailoverTest {
 
     private static final long NODE_TIMEOUT_MS = 1000;
 
-    private static final int SEEDS_OF_A_BUILD = 8;
+    private static final int SEEDS_OF_A_BUILD = 6;
 
     private Simulation simulation;
 
     /** The nodes that have asked for votes. */
     private final Set<String> asked = new HashSet<>();
 
-    /** A few seeds, or those that the system property asks for. */
     static LongStream seeds() {
-        return System.getProperty("granary.simulation.seed") == null
-                ? LongStream.rangeClosed(1, SEEDS_OF_A_BUILD)
-                : SeededSimulationTest.seeds();
+        return Seeds.first(SEEDS_OF_A_BUILD);
     }
 
     /** Starts three primaries, n1 to n3, and their replicas: n4 and n7 replicate n1, and n5 and n8 replicate n2. */

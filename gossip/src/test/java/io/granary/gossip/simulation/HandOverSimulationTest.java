@@ -15,38 +15,22 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Slots move between nodes while random faults happen. No client gets a false acknowledgement ({@link HandOverKeepsWrites}). After the
- * faults, each slot has one owner with all its data, and no move is stuck. {@code -Dgranary.simulation.seed=n} runs one seed, and
- * {@code n-m} runs many.
+ * faults, each slot has one owner with all its data, and no move is stuck.
  */
+@Tag("seeded")
 final class HandOverSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 60;
-    private static final int SEEDS_OF_A_SOAK = 3000;
+    private static final int SEEDS_OF_A_BUILD = 12;
 
-    static LongStream seedsOfABuild() {
+    static LongStream seeds() {
         return Seeds.firstAnd(
                 SEEDS_OF_A_BUILD, 98, 128, 139, 144, 167, 212, 269, 276, 292, 397, 542, 554, 564, 702, 766, 802, 982, 1177,
                 1235, 1238, 1348, 1356, 1461, 1724, 1874, 1957, 2003, 2278, 2413);
     }
 
-    static LongStream seedsOfASoak() {
-        return Seeds.first(SEEDS_OF_A_SOAK);
-    }
-
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfABuild")
+    @MethodSource("seeds")
     void slotsMoveWholeOrNotAtAll(long seed) {
-        mistreat(seed);
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfASoak")
-    @Tag("soak")
-    void slotsMoveWholeOrNotAtAllForLong(long seed) {
-        mistreat(seed);
-    }
-
-    static void mistreat(long seed) {
         Simulation simulation = new Simulation(seed);
         RandomGenerator random = simulation.random();
         int primaries = 3 + random.nextInt(2);

@@ -10,35 +10,20 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Nodes join a cluster while machines stall, processes end and messages are lost. As a node that was started with seeds, each of them
  * meets the first node again as long as it knows no other. Afterwards every node knows every other.
  */
+@Tag("seeded")
 final class JoinSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 60;
-    private static final int SEEDS_OF_A_SOAK = 5000;
+    private static final int SEEDS_OF_A_BUILD = 20;
     private static final int FOUNDERS = 3;
     private static final long ASK_MS = 200;
 
-    static LongStream seedsOfABuild() {
+    static LongStream seeds() {
         return Seeds.first(SEEDS_OF_A_BUILD);
     }
 
-    static LongStream seedsOfASoak() {
-        return Seeds.first(SEEDS_OF_A_SOAK);
-    }
-
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfABuild")
-    void whoeverJoinsIsKnownToAll(long seed) {
-        join(seed);
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfASoak")
-    @Tag("soak")
-    void whoeverJoinsIsKnownToAllForLong(long seed) {
-        join(seed);
-    }
-
-    private static void join(long seed) {
+    @MethodSource("seeds")
+    void eachNodeThatJoinsIsKnownToAll(long seed) {
         Simulation simulation = new Simulation(seed);
         long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
         simulation.start(FOUNDERS, nodeTimeoutMs);

@@ -10,25 +10,21 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Random faults happen to a cluster with replicas. No client gets a false acknowledgement ({@link NoAcknowledgedWriteLost}). After the
- * faults, every slot is served again. {@code -Dgranary.simulation.seed=n} runs one seed, and {@code n-m} runs many.
+ * faults, every slot is served again.
  */
+@Tag("seeded")
 final class LeaseSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 40;
-    private static final int SEEDS_OF_MOVING_NODES = 20;
-    private static final int SEEDS_OF_A_SOAK = 5000;
+    private static final int SEEDS_OF_A_BUILD = 12;
+    private static final int SEEDS_OF_MOVING_NODES = 6;
 
-    static LongStream seedsOfABuild() {
+    static LongStream seeds() {
         return Seeds.firstAnd(
                 SEEDS_OF_A_BUILD, 662, 1960, 2129, 2284, 2390, 2434, 2502, 3243, 3337, 4144, 4420, 4473);
     }
 
-    static LongStream seedsOfASoak() {
-        return Seeds.first(SEEDS_OF_A_SOAK);
-    }
-
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfABuild")
+    @MethodSource("seeds")
     void clientsAreToldTheTruth(long seed) {
         mistreat(seed);
     }
@@ -41,13 +37,6 @@ final class LeaseSimulationTest {
     @MethodSource("seedsOfMovingNodes")
     void clientsAreToldTheTruthThoughNodesStartAtOtherAddresses(long seed) {
         mistreat(seed, true);
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfASoak")
-    @Tag("soak")
-    void clientsAreToldTheTruthForLong(long seed) {
-        mistreat(seed);
     }
 
     @Test

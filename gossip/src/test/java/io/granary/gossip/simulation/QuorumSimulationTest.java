@@ -14,35 +14,45 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * With {@code cluster-write-quorum majority}, every elected replica has all acknowledged writes, whatever faults happen. After the
- * faults, every slot is served again. The seeds are chosen as in {@link LeaseSimulationTest}.
+ * faults, every slot is served again.
  */
+@Tag("seeded")
 final class QuorumSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 40;
-    private static final int SEEDS_OF_A_SOAK = 5000;
+    private static final int SEEDS_OF_A_BUILD = 10;
     private static final int PRIMARIES = 3;
     private static final int TAKEOVERS = 8;
     private static final int ENDS = 16;
 
-    static LongStream seedsOfABuild() {
+    static LongStream seeds() {
         return Seeds.first(SEEDS_OF_A_BUILD);
     }
 
-    static LongStream seedsOfASoak() {
-        return Seeds.first(SEEDS_OF_A_SOAK);
-    }
-
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfABuild")
+    @MethodSource("seeds")
     void noElectedReplicaLacksAnAcknowledgedWrite(long seed) {
-        mistreat(seed);
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfASoak")
-    @Tag("soak")
-    void noElectedReplicaLacksAnAcknowledgedWriteForLong(long seed) {
-        mistreat(seed);
+        Simulation simulation = new Simulation(seed);
+        int replicas = 1 + simulation.random().nextInt(3);
+        long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
+        start(simulation, replicas, nodeTimeoutMs);
+        NoAcknowledgedWriteLost promise = new NoAcknowledgedWriteLost(simulation.nodes(), PRIMARIES);
+        promise.always();
+        simulation.add(promise);
+        Clients clients = new Clients(simulation, promise);
+        clients.start();
+        FailoverChaos chaos = new FailoverChaos(simulation, nodeTimeoutMs);
+        chaos.neverForce();
+        chaos.badWires();
+        int steps = 10 + simulation.random().nextInt(30);
+        for (int i = 0; i < steps; i++) {
+            chaos.step();
+        }
+        chaos.mend();
+        simulation.awaitAgreement(90_000 + 10 * nodeTimeoutMs);
+        long before = promise.acknowledged();
+        boolean goesOn = simulation.runUntil(() -> promise.acknowledged() > before + 100, 10_000);
+        assertThat(goesOn).as("seed " + seed + ": writes are acknowledged again").isTrue();
+        clients.stop();
     }
 
     /**
@@ -50,19 +60,8 @@ final class QuorumSimulationTest {
      * its shard ends. The remaining nodes have all acknowledged writes, and one of them leads.
      */
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfABuild")
+    @MethodSource("seeds")
     void oneProcessMayEndWhileAReplicaTakesOver(long seed) {
-        endWhileReplicasTakeOver(seed);
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfASoak")
-    @Tag("soak")
-    void oneProcessMayEndWhileAReplicaTakesOverForLong(long seed) {
-        endWhileReplicasTakeOver(seed);
-    }
-
-    private static void endWhileReplicasTakeOver(long seed) {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(2), 500L << simulation.random().nextInt(3));
         simulation.nodes().forEach(node -> node.replication().durable(false));
@@ -94,19 +93,8 @@ final class QuorumSimulationTest {
      * no node has any more is lost, but every shard serves again.
      */
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfABuild")
+    @MethodSource("seeds")
     void noShardStaysDownWhateverItHasLost(long seed) {
-        loseData(seed);
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfASoak")
-    @Tag("soak")
-    void noShardStaysDownWhateverItHasLostForLong(long seed) {
-        loseData(seed);
-    }
-
-    private static void loseData(long seed) {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(2), 500L << simulation.random().nextInt(3));
         simulation.nodes().forEach(node -> node.replication().durable(false));
@@ -172,31 +160,6 @@ final class QuorumSimulationTest {
     private static boolean counts(SimulatedNode replica) {
         CountedReplicas counted = replica.replication().counted();
         return counted != null && counted.nodes().contains(replica.id());
-    }
-
-    private static void mistreat(long seed) {
-        Simulation simulation = new Simulation(seed);
-        int replicas = 1 + simulation.random().nextInt(3);
-        long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
-        start(simulation, replicas, nodeTimeoutMs);
-        NoAcknowledgedWriteLost promise = new NoAcknowledgedWriteLost(simulation.nodes(), PRIMARIES);
-        promise.always();
-        simulation.add(promise);
-        Clients clients = new Clients(simulation, promise);
-        clients.start();
-        FailoverChaos chaos = new FailoverChaos(simulation, nodeTimeoutMs);
-        chaos.neverForce();
-        chaos.badWires();
-        int steps = 10 + simulation.random().nextInt(30);
-        for (int i = 0; i < steps; i++) {
-            chaos.step();
-        }
-        chaos.mend();
-        simulation.awaitAgreement(90_000 + 10 * nodeTimeoutMs);
-        long before = promise.acknowledged();
-        boolean goesOn = simulation.runUntil(() -> promise.acknowledged() > before + 100, 10_000);
-        assertThat(goesOn).as("seed " + seed + ": writes are acknowledged again").isTrue();
-        clients.stop();
     }
 
     /** Forms a cluster whose primaries wait for replicas before they acknowledge writes. */

@@ -3,14 +3,13 @@ package io.granary.gossip.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * The invariants hold while random faults happen to a cluster, and the cluster recovers after the faults. {@code
- * -Dgranary.simulation.seed=n} runs one seed, and {@code -Dgranary.simulation.seed=n-m} runs many.
- */
+/** The invariants hold while random faults happen to a cluster, and the cluster recovers after the faults. */
+@Tag("seeded")
 final class SeededSimulationTest {
 
     private static final int SEEDS_OF_A_BUILD = 24;

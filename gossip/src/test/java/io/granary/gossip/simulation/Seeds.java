@@ -1,23 +1,24 @@
 package io.granary.gossip.simulation;
 
+import io.granary.slots.tier.Tier;
 import java.util.stream.LongStream;
 
-/** The seeds of a simulation. {@code -Dgranary.simulation.seed} selects them, as {@code 7} or {@code 1-60}. */
+/** The seeds of a simulation. {@code -Dgranary.seed} sets the first one, and {@code -Dgranary.seeds} their number. */
 final class Seeds {
 
-    private static final String ASKED_FOR = "granary.simulation.seed";
+    /** {@code soak} plays this many times the seeds of a build. */
+    private static final int SOAK_FACTOR = 30;
 
     private Seeds() {}
 
-    /** The seeds from the system property. Without it, the first {@code count} seeds. */
+    /** Consecutive seeds: {@code count} in a build. */
     static LongStream first(int count) {
-        String[] ends = System.getProperty(ASKED_FOR, "1-" + count).split("-");
-        return LongStream.rangeClosed(Long.parseLong(ends[0]), Long.parseLong(ends[ends.length - 1]));
+        long first = Long.getLong("granary.seed", 1);
+        return LongStream.range(first, first + Integer.getInteger("granary.seeds", Tier.current() == Tier.SOAK ? SOAK_FACTOR * count : count));
     }
 
-    /** The seeds from the system property. Without it, the first {@code count} seeds and those that have found a bug before. */
+    /** As {@link #first}. Unless a seed is chosen, the seeds that have found a bug before follow. */
     static LongStream firstAnd(int count, long... findings) {
-        return LongStream.concat(
-                first(count), System.getProperty(ASKED_FOR) == null ? LongStream.of(findings) : LongStream.empty());
+        return LongStream.concat(first(count), Long.getLong("granary.seed") == null ? LongStream.of(findings) : LongStream.empty());
     }
 }

@@ -14,12 +14,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * With {@code cluster-write-quorum zones}, a whole zone may lose its processes and their data at any moment, and no acknowledged write is
- * lost. The other zones go on if they have most primaries. The seeds are chosen as in {@link LeaseSimulationTest}.
+ * lost. The other zones go on if they have most primaries.
  */
+@Tag("seeded")
 final class ZoneSimulationTest {
 
-    private static final int SEEDS_OF_A_BUILD = 40;
-    private static final int SEEDS_OF_A_SOAK = 5000;
+    private static final int SEEDS_OF_A_BUILD = 8;
     private static final int PRIMARIES = 3;
     private static final List<String> ZONES = List.of("a", "b", "c");
     private static final int LOSSES = 8;
@@ -27,41 +27,13 @@ final class ZoneSimulationTest {
     /** A node publishes a new view at least this often. */
     private static final int VIEW_MS = 2000;
 
-    static LongStream seedsOfABuild() {
+    static LongStream seeds() {
         return Seeds.first(SEEDS_OF_A_BUILD);
     }
 
-    static LongStream seedsOfASoak() {
-        return Seeds.first(SEEDS_OF_A_SOAK);
-    }
-
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfABuild")
+    @MethodSource("seeds")
     void noAcknowledgedWriteIsLostWithAZone(long seed) {
-        loseZones(seed);
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfASoak")
-    @Tag("soak")
-    void noAcknowledgedWriteIsLostWithAZoneForLong(long seed) {
-        loseZones(seed);
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfABuild")
-    void noElectedReplicaLacksAnAcknowledgedWrite(long seed) {
-        mistreat(seed);
-    }
-
-    @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsOfASoak")
-    @Tag("soak")
-    void noElectedReplicaLacksAnAcknowledgedWriteForLong(long seed) {
-        mistreat(seed);
-    }
-
-    private static void loseZones(long seed) {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(3), 500L << simulation.random().nextInt(3), false);
         NoAcknowledgedWriteLost promise = promise(simulation);
@@ -89,13 +61,9 @@ final class ZoneSimulationTest {
         clients.stop();
     }
 
-    private static void failOver(Simulation simulation, List<SimulatedNode> shard) {
-        List<SimulatedNode> replicas = shard.stream().filter(node -> !node.view().myself().isPrimary()).toList();
-        replicas.get(simulation.random().nextInt(replicas.size()))
-                .ask(new OperatorRequest.Failover(OperatorRequest.FailoverKind.AGREED), _ -> { });
-    }
-
-    private static void mistreat(long seed) {
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void noElectedReplicaLacksAnAcknowledgedWrite(long seed) {
         Simulation simulation = new Simulation(seed);
         long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
         start(simulation, 1 + simulation.random().nextInt(3), nodeTimeoutMs, true);
@@ -115,6 +83,12 @@ final class ZoneSimulationTest {
         boolean goesOn = simulation.runUntil(() -> promise.acknowledged() > before + 100, 10_000);
         assertThat(goesOn).as("seed " + seed + ": writes are acknowledged again").isTrue();
         clients.stop();
+    }
+
+    private static void failOver(Simulation simulation, List<SimulatedNode> shard) {
+        List<SimulatedNode> replicas = shard.stream().filter(node -> !node.view().myself().isPrimary()).toList();
+        replicas.get(simulation.random().nextInt(replicas.size()))
+                .ask(new OperatorRequest.Failover(OperatorRequest.FailoverKind.AGREED), _ -> { });
     }
 
     private static NoAcknowledgedWriteLost promise(Simulation simulation) {

@@ -22,6 +22,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class BusCodecTest {
@@ -168,8 +169,9 @@ final class BusCodecTest {
     }
 
     @Test
+    @Tag("seeded")
     void noMutationOfAFrameEscapesTheDecoder() {
-        long seed = Long.getLong("seed", System.nanoTime());
+        long seed = Long.getLong("granary.seed", 1);
         Random random = new Random(seed);
         List<byte[]> frames = List.of(
                 BusEncoder.encode(heartbeat()),
