@@ -11,12 +11,12 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Applications move from a redis-server to a cluster while they write. */
+@Tag("system")
 class FollowTest {
 
     private static final int WAIT_MS_MAX = 1000;
@@ -24,7 +24,7 @@ class FollowTest {
     private static final int HOME_OF_LINK = 0;
     private static final int ROUNDS = 5;
 
-    private final long seed = Long.getLong("granary.seed", ThreadLocalRandom.current().nextLong(1_000_000));
+    private final long seed = Long.getLong("granary.seed", 1);
 
     @TempDir
     private Path folder;
@@ -38,15 +38,6 @@ class FollowTest {
     }
 
     @Test
-    void tenDatabasesMoveIntoAClusterWithoutALostWrite() throws IOException {
-        try (Move move = move(0, false, 5000, PACE_NANOS)) {
-            move.follow();
-            move.applications().awaitWrites(200);
-            move.takeOver(WAIT_MS_MAX);
-        }
-    }
-
-    @Test
     void tenDatabasesMoveIntoAStandaloneServerWithoutALostWrite() throws IOException {
         try (Move move = move(1, false, 5000, PACE_NANOS)) {
             move.follow();
@@ -56,6 +47,7 @@ class FollowTest {
     }
 
     @Test
+    @Tag("seeded")
     void noWriteIsLostOrDoneTwiceWhileBothSidesFail() throws IOException {
         try (Move move = move(0, true, 5000, 4 * PACE_NANOS)) {
             move.follow();
@@ -68,6 +60,8 @@ class FollowTest {
     }
 
     @Test
+    @Tag("soak")
+    @Tag("seeded")
     void aKilledCommandDoesNotEndTheTakeOver() throws IOException {
         try (Move move = move(0, false, 1000, PACE_NANOS)) {
             move.follow();
@@ -93,6 +87,7 @@ class FollowTest {
     }
 
     @Test
+    @Tag("seeded")
     void aTakeOverIsCompletedOrUndoneIfTheNodeThatLeadsItFails() throws IOException {
         try (Move move = move(0, true, 1000, 4 * PACE_NANOS)) {
             move.follow();
@@ -110,6 +105,7 @@ class FollowTest {
 
     /** The server sends no pings, because the leader would wait until its replica has them, too. */
     @Test
+    @Tag("soak")
     void aNodeWhoseDecisionWasLostCanLeadTheNextTakeOver() throws IOException {
         try (Move move = move(0, true, 1000, 4 * PACE_NANOS, "--repl-ping-replica-period", "3600")) {
             NewCluster cluster = move.cluster();

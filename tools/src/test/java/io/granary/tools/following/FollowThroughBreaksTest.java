@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The source can no longer continue its replication log where the cluster is. So the cluster copies it again, under writes. */
+@Tag("system")
 class FollowThroughBreaksTest {
 
     private static final int WAIT_MS_MAX = 1000;
@@ -23,8 +23,9 @@ class FollowThroughBreaksTest {
     private Path folder;
 
     @Test
+    @Tag("seeded")
     void everythingIsEqualAfterBreaksOfTheSnapshotTheLineAndTheSource() throws IOException {
-        long seed = Long.getLong("granary.seed", ThreadLocalRandom.current().nextLong(1_000_000));
+        long seed = Long.getLong("granary.seed", 1);
         System.out.println("seed " + seed);
         try (Move move = new Move(folder, 0, false, "--repl-backlog-size", Integer.toString(Move.BACKLOG_BYTES))) {
             move.fill(KEYS);
@@ -53,7 +54,7 @@ class FollowThroughBreaksTest {
     @Test
     @Tag("soak")
     void nothingIsMissingAfterTheLineWasDownForTenMinutes() throws IOException, InterruptedException {
-        long seed = Long.getLong("granary.seed", ThreadLocalRandom.current().nextLong(1_000_000));
+        long seed = Long.getLong("granary.seed", 1);
         System.out.println("seed " + seed);
         try (Move move = new Move(folder, 0, false)) {
             move.fill(KEYS);

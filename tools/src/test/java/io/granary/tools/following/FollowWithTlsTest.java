@@ -10,7 +10,6 @@ import io.granary.node.tls.TestCertificates;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.granary.Run;
-import io.granary.tools.trial.RedisTools;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,10 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster follows a redis-server that wants TLS and a password, and takes over from it. The nodes do not use TLS among themselves. */
+@Tag("system")
 class FollowWithTlsTest {
 
     private static final int TIMEOUT_MS = 5000;
@@ -49,7 +50,7 @@ class FollowWithTlsTest {
         List<String> directives = new ArrayList<>(certificates.directives());
         directives.addAll(List.of("--tls-port", Integer.toString(port + 1), "--tls-auth-clients", clientCertificates, "--save", "",
                 "--repl-diskless-sync-delay", "0"));
-        TrialNode server = new TrialNode(RedisTools.server(), port, folder.resolve("old" + port), directives);
+        TrialNode server = new TrialNode(OldServer.REDIS_7.program(), port, folder.resolve("old" + port), directives);
         server.start();
         await().atMost(PATIENCE).ignoreExceptions().until(() -> server.ask("PING").equals("PONG"));
         server.ask("ACL", "SETUSER", "mover", "on", ">secret", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi", "+exec");
@@ -83,6 +84,7 @@ class FollowWithTlsTest {
     }
 
     @Test
+    @Tag("soak")
     void theNodesNeedNoCertificateIfTheServerWantsNone() throws IOException {
         TrialNode server = server("no");
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--tls-ca-cert-file", certificates.file("ca.crt").toString())) {

@@ -3,13 +3,11 @@ package io.granary.tools.following;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.ClusterPlan;
-import io.granary.node.embedded.NodePorts;
 import io.granary.resp.RequestEncoder;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.granary.Run;
-import io.granary.tools.trial.RedisTools;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.net.Socket;
@@ -51,21 +49,12 @@ final class Move implements AutoCloseable {
      */
     Move(Path folder, int standaloneServer, boolean replicas, String... directives) throws IOException {
         this.standaloneServer = standaloneServer;
-        int port = NodePorts.next(2);
-        server = redis(port, folder.resolve("old"), directives);
-        replica = replicas ? redis(port + 1, folder.resolve("replica"), "--replicaof", Address.LOOPBACK, Integer.toString(port)) : null;
+        server = OldServer.REDIS_7.start(folder.resolve("old"), directives);
+        String port = Integer.toString(server.address().port());
+        replica = replicas ? OldServer.REDIS_7.start(folder.resolve("replica"), "--replicaof", Address.LOOPBACK, port) : null;
         line = new Line(server.address());
         cluster = NewCluster.start(ClusterPlan.of(3, replicas ? 1 : 0, "--cluster-databases", "16",
                 "--enable-debug-command", "yes", "--cluster-shared", "functions"), List.of());
-    }
-
-    private static TrialNode redis(int port, Path folder, String... directives) throws IOException {
-        List<String> all = new ArrayList<>(List.of("--save", "", "--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0"));
-        all.addAll(List.of(directives));
-        TrialNode node = new TrialNode(RedisTools.server(), port, folder, all);
-        node.start();
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> node.ask("PING").equals("PONG"));
-        return node;
     }
 
     /** Gives the server keys of some types before the cluster follows it. */

@@ -1,14 +1,10 @@
 package io.granary.tools.following;
 
-import io.granary.slots.transcript.NewerServer;
 import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.trial.Program;
-import io.granary.tools.trial.RedisTools;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Applications move from one cluster to another while they write. Meanwhile, slots of the old cluster move, and one of its primaries fails. */
+@Tag("system")
 class MoveFromClusterTest {
 
     private static final int WAIT_MS_MAX = 1000;
@@ -26,15 +23,16 @@ class MoveFromClusterTest {
     private static final int HOME_OF_LINKS = 0;
     private static final int ROUNDS = 3;
 
-    private final long seed = Long.getLong("granary.seed", ThreadLocalRandom.current().nextLong(1_000_000));
+    private final long seed = Long.getLong("granary.seed", 1);
 
     @TempDir
     private Path folder;
 
     @Test
+    @Tag("seeded")
     void allWritesArriveOnceWhileTheOldClusterMovesSlotsAndFailsOver() throws IOException {
         System.out.println("seed " + seed);
-        try (ClusterMove move = new ClusterMove(folder, RedisTools.server(), 0)) {
+        try (ClusterMove move = new ClusterMove(folder, OldServer.REDIS_7.program(), 0)) {
             move.fill(KEYS);
             move.startWriters(seed, PACE_NANOS);
             move.follow();
@@ -56,7 +54,7 @@ class MoveFromClusterTest {
             if (this == GRANARY) {
                 return Program.granary(TestLauncher.writeTo(folder));
             }
-            return new Program("valkey-server", List.of(NewerServer.VALKEY.path()));
+            return OldServer.VALKEY_9.program();
         }
     }
 

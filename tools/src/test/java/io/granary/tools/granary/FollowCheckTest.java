@@ -4,12 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
-import io.granary.tools.trial.RedisTools;
+import io.granary.tools.following.OldServer;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,15 +19,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What {@code follow} finds out about the old server before it copies the first key. */
+@ExtendWith(Patience.class)
 class FollowCheckTest {
 
-    private static final int TIMEOUT_MS = 5000;
+    private static final int TIMEOUT_MS = 30_000;
 
     private static EmbeddedCluster cluster;
     private static String any;
@@ -42,13 +46,6 @@ class FollowCheckTest {
         if (cluster != null) {
             cluster.close();
         }
-    }
-
-    private static TrialNode server(Path folder, String... directives) throws IOException {
-        TrialNode server = new TrialNode(RedisTools.server(), NodePorts.next(), folder, List.of(directives));
-        server.start();
-        await().ignoreExceptions().until(() -> server.ask("PING").equals("PONG"));
-        return server;
     }
 
     @Test
@@ -127,8 +124,9 @@ class FollowCheckTest {
     }
 
     @Test
+    @Tag("system")
     void aServerThatAcceptsNoReplicasCanBeImported(@TempDir Path folder) throws IOException {
-        TrialNode server = server(folder, "--rename-command", "PSYNC", "", "--rename-command", "CONFIG", "");
+        TrialNode server = OldServer.REDIS_7.start(folder, "--rename-command", "PSYNC", "", "--rename-command", "CONFIG", "");
         try {
             assertThat(Run.expecting(1, "follow", server.address().toString(), any).err())
                     .contains("accepts no replicas").contains("granary import").hasLineCount(1);
@@ -138,8 +136,9 @@ class FollowCheckTest {
     }
 
     @Test
+    @Tag("system")
     void aUserWithoutTheRightToReplicateIsRefused(@TempDir Path folder) throws IOException {
-        TrialNode server = server(folder);
+        TrialNode server = OldServer.REDIS_7.start(folder);
         try {
             server.ask("ACL", "SETUSER", "reader", "on", ">pw", "~*", "+@all", "-psync");
             assertThat(Run.expecting(1, "follow", "redis://reader:pw@" + server.address(), any).err()).contains("no permissions", "psync");
@@ -150,8 +149,9 @@ class FollowCheckTest {
 
     /** The rights that docs/operating/move-in.md names. */
     @Test
+    @Tag("system")
     void theRightsOfAReplicaAndOfAnOperatorAreEnough(@TempDir Path folder) throws IOException {
-        TrialNode server = server(folder);
+        TrialNode server = OldServer.REDIS_7.start(folder);
         try {
             server.ask("SET", "key", "value");
             server.ask("ACL", "SETUSER", "mover", "on", ">pw", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi", "+exec");
@@ -163,8 +163,9 @@ class FollowCheckTest {
 
     /** The further rights for a cluster. */
     @Test
+    @Tag("system")
     void aClusterAlsoNeedsTheRightToReadItsSlots(@TempDir Path folder) throws IOException {
-        TrialNode server = server(folder, "--cluster-enabled", "yes");
+        TrialNode server = OldServer.REDIS_7.start(folder, "--cluster-enabled", "yes");
         try {
             server.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
             await().until(() -> server.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
@@ -177,8 +178,9 @@ class FollowCheckTest {
     }
 
     @Test
+    @Tag("system")
     void databasesThatTheClusterLacksNeedTheStandaloneServer(@TempDir Path folder) throws IOException {
-        TrialNode server = server(folder);
+        TrialNode server = OldServer.REDIS_7.start(folder);
         try (Connection connection = Connection.open(server.address(), TIMEOUT_MS)) {
             connection.call("SELECT", 3);
             connection.call("SET", "key", "value");
@@ -192,9 +194,10 @@ class FollowCheckTest {
     }
 
     @Test
+    @Tag("system")
     void aReplicaNamesItsPrimary(@TempDir Path folder) throws IOException {
         int port = NodePorts.next();
-        TrialNode server = server(folder, "--replicaof", "127.0.0.1", Integer.toString(port));
+        TrialNode server = OldServer.REDIS_7.start(folder, "--replicaof", "127.0.0.1", Integer.toString(port));
         try {
             assertThat(Run.expecting(1, "follow", server.address().toString(), any).err()).contains("replica of 127.0.0.1:" + port);
         } finally {

@@ -7,14 +7,14 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.conformance.OwnServer;
 import io.granary.node.conformance.SharedServer;
 import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.NodePorts;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
+import io.granary.slots.tier.Programs;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
-import io.granary.tools.trial.RedisTools;
+import io.granary.tools.following.OldServer;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,11 +24,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code import} from a redis-server with some strings, of which one is longer than our nodes take. */
+@Tag("system")
 class ImportVerbTest {
 
     private static final int STRINGS = 100;
@@ -47,9 +49,7 @@ class ImportVerbTest {
     void start(@TempDir Path folder) throws IOException {
         cluster = CLUSTER.get();
         any = cluster.node(0).address();
-        source = new TrialNode(RedisTools.server(), NodePorts.next(), folder, List.of("--save", ""));
-        source.start();
-        await().ignoreExceptions().until(() -> source.ask("PING").equals("PONG"));
+        source = OldServer.REDIS_7.start(folder);
         try (Connection connection = Connection.open(source.address(), TIMEOUT_MS)) {
             for (int i = 0; i < STRINGS; i++) {
                 connection.call("SET", "key:" + i, "value");
@@ -231,9 +231,10 @@ class ImportVerbTest {
     @Test
     void aClusterMayAcceptOnlyEncryptedConnections(@TempDir Path folder) throws Exception {
         source.ask("DEL", "queue");
+        String openssl = Programs.find("openssl").toString();
         Path key = folder.resolve("key");
         Path certificate = folder.resolve("certificate");
-        assertThat(new ProcessBuilder("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=node",
+        assertThat(new ProcessBuilder(openssl, "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=node",
                 "-keyout", key.toString(), "-out", certificate.toString()).redirectErrorStream(true)
                 .redirectOutput(folder.resolve("out").toFile()).start().waitFor()).isZero();
         try (EmbeddedCluster encrypted = EmbeddedCluster.start(2, "--tls-cluster", "yes", "--tls-auth-clients", "no", "--tls-cert-file",

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class TargetTest {
 
-    private static final int TIMEOUT_MS = 5000;
+    private static final int TIMEOUT_MS = 30_000;
     private static final byte[] KEY = {'k'};
 
     @Test

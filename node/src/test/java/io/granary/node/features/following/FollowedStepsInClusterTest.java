@@ -9,21 +9,24 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 
 /** Two runners bring the same changes to a cluster whose slots move, and whose primaries fail. */
+@Tag("system")
+@Tag("seeded")
 final class FollowedStepsInClusterTest {
 
     private static final Duration LONG = Duration.ofMinutes(3);
@@ -31,13 +34,14 @@ final class FollowedStepsInClusterTest {
     private static final List<Integer> SLOTS = List.of(0, 5000, 10_000, Slot.COUNT - 1);
     private static final long UNITS_BETWEEN_EVENTS = 100;
 
-    private final long seed = Long.getLong("granary.seed", System.nanoTime());
+    private final long seed = Long.getLong("granary.seed", 1);
     private final SplittableRandom random = new SplittableRandom(seed);
     private final TestSource source = new TestSource(seed);
     private final SlotTags tags = new SlotTags();
 
     @Test
-    void eachChangeArrivesOnceAndInOrderWhateverFails() throws InterruptedException, ExecutionException {
+    void eachChangeArrivesOnceAndInOrderWhateverFails() throws Exception {
+        System.out.println("seed " + seed);
         AtomicLong end = new AtomicLong(Long.MAX_VALUE);
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--appendonly", "yes");
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -52,7 +56,7 @@ final class FollowedStepsInClusterTest {
     }
 
     /** Returns how many units each slot has got. */
-    private long play(EmbeddedCluster cluster, ExecutorService threads, AtomicLong end) throws InterruptedException, ExecutionException {
+    private long play(EmbeddedCluster cluster, ExecutorService threads, AtomicLong end) throws Exception {
         Map<Integer, AtomicLong> sent = new TreeMap<>();
         long term = FollowedStepsTest.follow(cluster);
         List<Future<?>> runners = new ArrayList<>();
@@ -96,20 +100,16 @@ final class FollowedStepsInClusterTest {
         return cluster.nodes().stream().filter(node -> node.id().equals(id)).findFirst().orElseThrow();
     }
 
-    private void disturb(EmbeddedCluster cluster) {
+    private void disturb(EmbeddedCluster cluster) throws IOException {
         int slot = SLOTS.get(random.nextInt(SLOTS.size()));
         EmbeddedNode owner = owner(cluster, slot);
         List<EmbeddedNode> replicas = cluster.nodes().stream()
                 .filter(node -> owner.id().equals(node.view().myself().primary())).toList();
         int event = random.nextInt(4);
         if (event == 0) {
-            EmbeddedNode other = cluster.nodes().stream().filter(node -> node != owner && node.view().myself().isPrimary()).findFirst().orElseThrow();
-            ask(owner, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", Integer.toString(slot), Integer.toString(slot), "NODE", other.id().hex());
-            // A move ends when the target answers quickly. On a busy machine this takes long, or fails.
-            try (Wire operator = Wire.to(owner.port())) {
-                await().atMost(LONG).untilAsserted(() -> assertThat(operator.ask("CLUSTER", "GETSLOTMIGRATIONS")).as("seed %s", seed)
-                        .containsAnyOf("success", "failed", "cancelled"));
-            }
+            EmbeddedNode other = cluster.nodes().stream()
+                    .filter(node -> node != owner && node.view().myself().isPrimary()).findFirst().orElseThrow();
+            SlotMoves.move(owner, other, slot, slot);
         } else if (event == 1 && !replicas.isEmpty()) {
             ask(replicas.getFirst(), "CLUSTER", "FAILOVER");
             await().atMost(LONG).alias("the replica takes over, seed " + seed).until(() -> cluster.nodes().stream().allMatch(

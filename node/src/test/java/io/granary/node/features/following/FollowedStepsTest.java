@@ -115,7 +115,7 @@ final class FollowedStepsTest {
             assertThat(client.ask("EXEC")).startsWith("(error) EXECABORT");
             assertThat(client.ask("FUNCTION", "LOAD", "#!lua name=followed\nredis.register_function('f', function() return 1 end)"))
                     .isEqualTo("\"followed\"");
-            blocked.request("XREAD", "BLOCK", "0", "STREAMS", KEY, "$");
+            blocked.request("XREAD", "BLOCK", "0", "STREAMS", KEY, "0");
             assertThat(blocked.isSilent(50)).isTrue();
             assertThat(step(runner, 0, 1, "XADD " + KEY + " 1-1 field value")).isEqualTo("(integer) 2");
             assertThat(blocked.reply()).contains("1-1");

@@ -2,7 +2,6 @@ package io.granary.node.features.following.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
@@ -19,6 +18,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -27,6 +27,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * applied them yet.
  */
 @ExtendWith(Patience.class)
+@Tag("system")
 class FollowAfterRestartTest {
 
     private static final Duration LONG = Duration.ofSeconds(90);
@@ -39,7 +40,6 @@ class FollowAfterRestartTest {
 
     @BeforeEach
     void start() {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         source = RedisServer.start("--repl-backlog-size", "16384", "--repl-diskless-sync-delay", "0");
         cluster = EmbeddedCluster.start(2, "--appendonly", "yes", "--cluster-node-timeout", "60000", "--enable-debug-command", "yes");
         SampleValues.fill(source.connection(), "before:");
@@ -63,6 +63,7 @@ class FollowAfterRestartTest {
     }
 
     @Test
+    @Tag("soak")
     void theSnapshotThatHasArrivedIsNotAskedForAgain() throws IOException {
         follow();
         cluster.node(1).pause();
@@ -73,6 +74,7 @@ class FollowAfterRestartTest {
 
     /** An earlier runner may have sent changes that the new primary of the source does not have. */
     @Test
+    @Tag("soak")
     void aRunnerWithoutTheFilesBeginsAgainIfTheSourceHasFailedOverMeanwhile() throws IOException {
         RedisServer replica = RedisServer.start("--replicaof", "127.0.0.1 " + source.port(), "--repl-diskless-sync-delay", "0");
         try (RedisServer _ = source) {

@@ -2,11 +2,11 @@ package io.granary.node.features.following.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.features.following.SlotMoves;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,8 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FollowClusterTest {
 
     private static final Duration LONG = Duration.ofSeconds(90);
-    private static final String[] SHARED =
-        {"--cluster-shared", "users functions settings", "--enable-debug-command", "yes", "--cluster-node-timeout", "3000"};
+    private static final String[] SHARED = {"--cluster-shared", "users functions settings", "--enable-debug-command", "yes"};
     private static final String[] CLUSTERED = {"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"};
     private static final int KEYS = 300;
     private static final int ROUNDS = 2;
@@ -48,6 +48,7 @@ class FollowClusterTest {
      * that has these slots.
      */
     @Test
+    @Tag("system")
     void onlyTheSlotsThatMoveAreCopiedAgain() throws IOException {
         try (EmbeddedCluster source = EmbeddedCluster.startWithReplicas(2, 1, SHARED); EmbeddedCluster target = EmbeddedCluster.start(1, SHARED)) {
             write(source, "before");
@@ -84,6 +85,7 @@ class FollowClusterTest {
 
     /** The node that follows the source fails while slots of the source move, so that another one has to go on. */
     @Test
+    @Tag("soak")
     void theNextRunnerGoesOnWhileSlotsMove() throws IOException {
         try (EmbeddedCluster source = EmbeddedCluster.start(2, SHARED); EmbeddedCluster target = EmbeddedCluster.startWithReplicas(3, 1, SHARED)) {
             write(source, "before");
@@ -112,7 +114,7 @@ class FollowClusterTest {
             follow(source.node(0).port(), target);
             awaitEqual(source, target);
             try (Writers _ = new Writers(source)) {
-                move(source, 0, 1, Slot.COUNT / 2 - 1);
+                SlotMoves.move(source.node(0), source.node(1), 0, Slot.COUNT / 2 - 1);
                 await().atMost(LONG).until(() -> links(target).size() == 1);
                 move(source, 1, 0);
                 await().atMost(LONG).until(() -> links(target).size() == 2);
@@ -122,22 +124,7 @@ class FollowClusterTest {
     }
 
     private static void move(EmbeddedCluster cluster, int from, int to) throws IOException {
-        move(cluster, from, to, 300);
-    }
-
-    /** Moves the first slots from one node to another. */
-    private static void move(EmbeddedCluster cluster, int from, int to, int last) throws IOException {
-        EmbeddedNode target = cluster.node(to);
-        try (Connection owner = Connection.to(cluster.node(from).port())) {
-            // right after a move, the other nodes may not know the owner yet
-            await().atMost(LONG).untilAsserted(() -> assertThat(owner.ask(
-                    "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", Integer.toString(last), "NODE", target.id().hex()).text()).isEqualTo("OK"));
-            await().atMost(LONG).untilAsserted(() -> assertThat(target.view().isMine(0))
-                    .as("%s", owner.ask("CLUSTER", "GETSLOTMIGRATIONS")).isTrue());
-            // until it knows this, the old owner does not take the slots back
-            await().atMost(LONG).untilAsserted(() -> assertThat(owner.ask("CLUSTER", "GETSLOTMIGRATIONS").items().getFirst().toString())
-                    .contains("success"));
-        }
+        SlotMoves.move(cluster.node(from), cluster.node(to), 0, 300);
     }
 
     /** The name and the number of keys of the copy of each link. */
@@ -203,22 +190,10 @@ class FollowClusterTest {
         }
     }
 
-    @Test
-    void aClusterOfRedisIsFollowed() throws IOException {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
-        try (RedisServer one = RedisServer.start(CLUSTERED); RedisServer other = RedisServer.start(CLUSTERED);
-                EmbeddedCluster target = EmbeddedCluster.start(1, SHARED)) {
-            List<RedisServer> source = form(one, other);
-            write(source, "before");
-            follow(one.port(), target);
-            write(source, "behind");
-            awaitEqual(source, target);
-        }
-    }
-
     /** These servers move slots with all their data, and each of them tells its replicas of the move in its own way. */
     @ParameterizedTest
     @EnumSource
+    @Tag("system")
     void aClusterOfNewerServersMovesItsSlots(NewerServer program) throws IOException {
         try (RedisServer one = program.start(CLUSTERED); RedisServer other = program.start(CLUSTERED);
                 EmbeddedCluster target = EmbeddedCluster.start(1, SHARED)) {

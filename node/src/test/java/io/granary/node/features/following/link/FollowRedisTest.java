@@ -3,7 +3,6 @@ package io.granary.node.features.following.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
@@ -21,24 +20,19 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A cluster follows a real redis-server. */
 @ExtendWith(Patience.class)
+@Tag("system")
 class FollowRedisTest {
 
     private static final int CHANGES = 3000;
     private static final List<String> DATABASES = List.of("0", "3", "15");
-
-    @BeforeEach
-    void requireRedis() {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
-    }
 
     @Test
     void theClusterGetsAllValuesAndLaterChanges() throws IOException {
@@ -62,8 +56,10 @@ class FollowRedisTest {
 
     /** Commands whose keys lie in several slots, transactions, and what depends on time or chance. */
     @Test
+    @Tag("seeded")
     void randomChangesGiveTheSameValues() throws IOException {
-        long seed = new SplittableRandom().nextLong();
+        long seed = Long.getLong("granary.seed", 1);
+        System.out.println("seed " + seed);
         List<List<byte[]>> requests = new RandomWrites(seed, true, null).next(CHANGES).stream()
                 .filter(line -> !line.startsWith("SWAPDB") && !line.startsWith("FLUSHALL")).map(CommandLine::split).toList();
         try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0");
@@ -101,6 +97,7 @@ class FollowRedisTest {
     }
 
     @Test
+    @Tag("soak")
     void databasesThatWereSwappedAreCopiedAgain() throws IOException {
         try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(2, "--cluster-databases", "2")) {
             source.ask("SET", "key", "first");
@@ -157,7 +154,7 @@ class FollowRedisTest {
 
     /** Otherwise, Sentinel could make a node of the cluster the next primary of the source. */
     @Test
-    void nobodyTakesTheClusterForAReplicaOfTheSource() throws IOException {
+    void theSourceDoesNotShowTheAddressOfTheRunner() throws IOException {
         try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(1)) {
             follow(cluster, source);
             awaitReached(source, cluster);
@@ -179,7 +176,7 @@ class FollowRedisTest {
     @Test
     void aStandaloneServerGetsAllDatabases() throws IOException {
         int port = NodePorts.next();
-        try (RedisServer source = RedisServer.start();
+        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0");
                 EmbeddedCluster cluster = start(1, "--standalone-port", Integer.toString(port))) {
             fill(source, "before:");
             follow(cluster, source, "STANDALONE", "1");

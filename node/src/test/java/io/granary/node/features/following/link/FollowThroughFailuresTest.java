@@ -3,12 +3,12 @@ package io.granary.node.features.following.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.gossip.NodeId;
 import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.features.following.SlotMoves;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.RedisServer;
@@ -18,12 +18,13 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Every change of the source arrives once and in order, whatever fails meanwhile. */
 @ExtendWith(Patience.class)
+@Tag("soak")
 class FollowThroughFailuresTest {
 
     private static final int KEYS = 40;
@@ -31,11 +32,6 @@ class FollowThroughFailuresTest {
 
     /** The name of the link, which stays when the source fails over. */
     private String link = "";
-
-    @BeforeEach
-    void requireRedis() {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
-    }
 
     /** Appends numbers to lists, so that a missing, repeated or swapped change shows, until it is closed. */
     private static final class Writer implements AutoCloseable {
@@ -76,7 +72,7 @@ class FollowThroughFailuresTest {
         try (RedisServer source = RedisServer.start();
                 RedisServer replica = RedisServer.start("--replicaof", "127.0.0.1 " + source.port());
                 EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-shared", "users functions settings",
-                        "--enable-debug-command", "yes", "--cluster-node-timeout", "3000")) {
+                        "--enable-debug-command", "yes")) {
             try (Connection node = Connection.to(cluster.node(1).port())) {
                 link = "127.0.0.1:" + source.port();
                 Frame answer = node.ask("CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source.port()));
@@ -116,12 +112,7 @@ class FollowThroughFailuresTest {
     private static void moveSlots(EmbeddedCluster cluster) throws IOException {
         NodeId owner = cluster.node(1).view().owner(0).id();
         EmbeddedNode source = cluster.nodes().stream().filter(node -> node.id().equals(owner)).findFirst().orElseThrow();
-        try (Connection connection = Connection.to(source.port())) {
-            Frame answer = connection.ask(
-                    "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "2000", "NODE", cluster.node(1).id().hex());
-            assertThat(answer.isError()).as("%s", answer).isFalse();
-        }
-        await().atMost(LONG).until(() -> cluster.node(1).view().isMine(0));
+        SlotMoves.move(source, cluster.node(1), 0, 2000);
     }
 
     private static String offset(RedisServer server) {

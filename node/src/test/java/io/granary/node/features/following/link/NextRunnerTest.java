@@ -2,7 +2,6 @@ package io.granary.node.features.following.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
@@ -12,11 +11,13 @@ import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.RedisServer;
 import java.io.IOException;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Another node becomes the runner at the end of a take-over. */
 @ExtendWith(Patience.class)
+@Tag("system")
 class NextRunnerTest {
 
     private static final Duration LONG = Duration.ofSeconds(90);
@@ -25,7 +26,6 @@ class NextRunnerTest {
 
     @Test
     void itUndoesOrKeepsWhatTheLastOneHasBegun() throws IOException {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             source.ask("SET", "before", "value");
             EmbeddedNode first = runner(cluster);

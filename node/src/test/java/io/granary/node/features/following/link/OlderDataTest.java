@@ -2,7 +2,6 @@ package io.granary.node.features.following.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
@@ -16,11 +15,13 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** An owner of slots comes back with older data while no node follows the source. The next runner notices it. */
 @ExtendWith(Patience.class)
+@Tag("soak")
 class OlderDataTest {
 
     private static final Duration LONG = Duration.ofSeconds(90);
@@ -29,7 +30,6 @@ class OlderDataTest {
 
     @Test
     void theLostChangesAreCopiedAgain() throws IOException {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster target = EmbeddedCluster.start(
                 2, "--enable-debug-command", "yes", "--appendonly", "yes")) {
             EmbeddedNode runner = target.node(0);

@@ -1,0 +1,44 @@
+package io.granary.tools.following;
+
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.embedded.NodePorts;
+import io.granary.slots.tier.Programs;
+import io.granary.tools.trial.Program;
+import io.granary.tools.trial.TrialNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The servers from which users move in. */
+public enum OldServer {
+    REDIS_6, REDIS_7, REDIS_8, VALKEY_9;
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration POLL = Duration.ofMillis(10);
+
+    Program program() {
+        Path path = switch (this) {
+            case REDIS_6 -> Programs.installed("redis-6/bin/redis-server");
+            case REDIS_7 -> Programs.find("redis-server");
+            case REDIS_8 -> Programs.installed("redis-server/bin/redis-server");
+            case VALKEY_9 -> Programs.installed("valkey-server/bin/valkey-server");
+        };
+        return new Program(name(), List.of(path.toString()));
+    }
+
+    /** Starts a server that saves only on request, and sends a snapshot without delay. Returns when it answers. */
+    public TrialNode start(Path folder, String... directives) throws IOException {
+        List<String> all = new ArrayList<>(List.of("--save", "", "--repl-diskless-sync-delay", "0"));
+        if (this != REDIS_6) {
+            all.addAll(List.of("--enable-debug-command", "yes"));
+        }
+        all.addAll(List.of(directives));
+        TrialNode server = new TrialNode(program(), NodePorts.next(), folder, all);
+        server.start();
+        await().atMost(TIMEOUT).pollInterval(POLL).until(server::answers);
+        return server;
+    }
+}
