@@ -15,18 +15,7 @@ import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.Dispatchers;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.ObservedCalls;
-import io.granary.node.features.following.FollowCommands;
-import io.granary.node.features.following.FollowedCommand;
-import io.granary.node.features.following.Following;
-import io.granary.node.features.following.PlanChanges;
-import io.granary.node.features.following.link.LinkReports;
-import io.granary.node.features.following.link.LinkServices;
-import io.granary.node.features.following.link.Runner;
-import io.granary.node.features.search.LinkFile;
-import io.granary.node.features.search.SearchService;
-import io.granary.node.features.source.KeySources;
-import io.granary.node.features.undo.FlushUndo;
-import io.granary.node.features.undo.MovedKeys;
+import io.granary.node.features.NodeFeature;
 import io.granary.node.http.Liveness;
 import io.granary.node.http.MetricsPort;
 import io.granary.node.http.MetricsRoutes;
@@ -45,7 +34,6 @@ import io.granary.node.standalone.StandaloneCommands;
 import io.granary.node.standalone.StandaloneEntrance;
 import io.granary.node.standalone.StandaloneServers;
 import io.granary.node.standalone.StandaloneSessions;
-import io.granary.node.system.Machine;
 import io.granary.node.waiting.BlockedRequests;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.keyspace.StandaloneDatabases;
@@ -56,7 +44,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A node. It creates its parts and connects them in one place, from top to bottom. Several nodes can run in one JVM
@@ -71,6 +58,7 @@ import org.jspecify.annotations.Nullable;
  * Peers        the cluster and what its nodes share
  * Copies       files, replicas, the primary
  * Moves        keys and slots on their way to other nodes
+ * Features     what a Redis Cluster does not need; this class sees only a list of them
  * </pre>
  *
  * <p>Then come the commands, the event loops that run them, and the ports. A group that refers to one of these gets a supplier.
@@ -84,8 +72,7 @@ public final class Node implements Server {
     private final Peers peers;
     private final Copies copies;
     private final Moves moves;
-    private final KeySources sources;
-    private final @Nullable SearchService search;
+    private final List<NodeFeature> features;
     private final NodeCommands commands;
     private final DispatchServices services;
     private final ClusterReplication clusterReplication;
@@ -97,10 +84,6 @@ public final class Node implements Server {
     private final RegularTasks tasks;
     private final ClientListener listener;
     private final MetricsPort metricsPort;
-    private final FlushUndo undo;
-    private final Following following;
-    private final Runner runner;
-    private final LinkReports linkReports;
 
     /** {@code shutdown} is told when a client, or a fault of our own, ends the node. */
     public Node(Configuration configuration, NodeLog log, Surroundings surroundings, Shutdown shutdown) {
@@ -110,42 +93,22 @@ public final class Node implements Server {
         peers = new Peers(base, storage, clients, this::loops);
         copies = Copies.of(base, storage, clients, peers, this);
         moves = Moves.of(base, storage, peers, copies, this);
-        sources = new KeySources(
-                configuration.sources().definitions(), configuration.directory().resolve(configuration.text("source-drivers").value()),
-                storage.keyspace(), storage.sourceVersion(), condition, peers::view, peers.cluster().endpoints(), base.clock(), log,
-                base.faults());
-
-        following = new Following(
-                peers.agreement().following(), storage.keyspace(), condition, base.faults(), log);
-        PlanChanges plans = new PlanChanges(following, peers::view, peers.nodes(), base.clock());
-        FollowCommands followCommands = new FollowCommands(
-                base.clustered(), following, plans,
-                new FollowedCommand(following, storage.keyspace(), peers.connector(), peers.changes(), copies.replicas(), this::services, this::repeats,
-                        client -> loops().dispatcher(client.channel().eventLoop()).announceChanges()),
-                call -> linkReports().run(call));
+        Features optional = Features.of(base, storage, clients, peers, copies, this);
+        features = optional.all();
 
         StandaloneServers standalone = new StandaloneServers(peers::view, clients.registry(), copies.replicas()::level);
         List<StandaloneSessions> sessions = eachStandaloneServer(
                 server -> new StandaloneSessions(
                         server, this::loops, clients.registry(), clients.scripting()::write,
                         () -> clients.channels().of(server).clientCame(base.clock().unixMs()), base.faults()));
-        search = !base.clustered() ? null : new SearchService(
-                peers.agreement().indexes(), storage.keyspace(), peers::view, condition, peers.nodes(), base.clock(), this::allocator,
-                base.random().split(), base.faults(),
-                new LinkFile(base.surroundings().disk(), configuration, "search-links-cluster", base.log(), base.faults()));
-        undo = new FlushUndo(
-                storage.keyspace(), condition, configuration.number("undo-flush-seconds"), Machine.memoryBytes(), Machine::availableBytes,
-                new FlushUndo.Services(
-                        peers::view, this::table, this::background, () -> new MovedKeys(peers.nodes()),
-                        copies.persistence().saves()::replaced, base.clock(), base.faults(), log));
         Parts parts = new Parts(
-                base, storage, clients, peers, copies, moves, sources, search,
+                base, storage, clients, peers, copies, moves, features,
                 new SlotStatsCommand(peers.cluster(), storage.keyspace(), () -> observability().slotStatistics()),
                 new StandaloneCommands(standalone, sessions), new SlowLog(), new ObservedCalls(configuration),
-                new LatencyEvents(), followCommands, undo);
+                new LatencyEvents());
         commands = new NodeCommands(parts, this::observability, follower -> files().client(follower));
         BlockedRequests blocked = new BlockedRequests();
-        services = services(parts);
+        services = services(parts, optional);
         Dispatchers dispatchers = new Dispatchers(services, blocked, clients.scripting().suspendable());
         clusterReplication = new ClusterReplication(
                 copies.replication(), copies.replicas(), copies.appendOnlyFile()::inspect, copies.obsoleteFiles(), condition,
@@ -161,14 +124,9 @@ public final class Node implements Server {
         ending = new ShutdownSequence(parts, () -> sessions.stream().anyMatch(StandaloneSessions::hasClients));
         observability = new Observability(parts, services, loops, ending, commands.table(), entrances);
         housekeeping = new Housekeeping(parts, observability.rates(), loops, services.replicaExpiries(), blocked);
-        tasks = new RegularTasks(parts, loops, background());
+        tasks = new RegularTasks(parts, loops);
         listener = new ClientListener(loops, clients.registry(), entrances, base.tls(), base.clock(), log, configuration);
         metricsPort = new MetricsPort(metricsRoutes(standalone), log, configuration);
-        LinkServices links = new LinkServices(
-                peers.cluster()::view, commands.table(), this::background, copies.replicas().acknowledgements(), peers.nodes(), this::allocator,
-                configuration, base.clock(), base.faults(), log);
-        runner = new Runner(links, configuration.directory().resolve("following"), following::inForce, plans::end);
-        linkReports = new LinkReports(following::plan, runner, links);
     }
 
     private static <T> List<T> eachStandaloneServer(IntFunction<T> part) {
@@ -183,16 +141,16 @@ public final class Node implements Server {
                 StandalonePorts.count(configuration.text("standalone-tls-port")));
     }
 
-    private DispatchServices services(Parts parts) {
+    private DispatchServices services(Parts parts, Features optional) {
         Configuration configuration = base.configuration();
         DispatchServices made = new DispatchServices(
                 storage.keyspace(), commands.table(), new CallSettingsSource(storage.memoryGuard(), condition, configuration),
                 base.clock(), condition, storage.pauseBarrier(), clients.busyScripts(), storage.propagation(), storage.memoryGuard(),
                 clients.registry().monitors(), parts.slowLog(), parts.observed(), parts.latency(), peers::view, base.faults(),
-                peers.cluster().endpoints(), sources.any() ? sources : null, configuration);
+                peers.cluster().endpoints(), optional.sourcedKeys(), configuration);
         made.forPrimary(peers.agreement().forPrimary());
-        if (search != null) {
-            made.clusterIndexes(search.answers());
+        if (optional.clusterIndexes() != null) {
+            made.clusterIndexes(optional.clusterIndexes());
         }
         return made;
     }
@@ -224,12 +182,12 @@ public final class Node implements Server {
             boolean isReplica = condition.replica();
             loops.each(() -> blocked.redirect(cluster.view(), isReplica));
             loops.wakeTasks();
-            sources.lookAgain();
+            features.forEach(NodeFeature::servesLess);
             lookForStandaloneOwners.run();
         });
         copies.replication().onFollow(() -> {
             blocked.followed();
-            sources.lookAgain();
+            features.forEach(NodeFeature::servesLess);
         });
         if (base.clustered()) {
             storage.memoryGuard().groups().slots(slot -> cluster.view().isOfMyShard(slot));
@@ -250,27 +208,16 @@ public final class Node implements Server {
         return loops.allocator();
     }
 
-    private EventLoops loops() {
+    EventLoops loops() {
         return loops;
     }
 
-    private LinkReports linkReports() {
-        return linkReports;
-    }
-
-    private DispatchServices services() {
+    DispatchServices services() {
         return services;
     }
 
-    /** What applies the changes of another server that come over a connection. */
-    private BackgroundCommands repeats(ClientSession session) {
-        return new BackgroundCommands(
-                clients.registry(), services, loops.allocator(), new SplittableRandom(base.clock().nanos()),
-                loops.dispatcher(session.channel().eventLoop()).statistics(), true);
-    }
-
     /** What changes keys of this node without a client, for one thread. */
-    private BackgroundCommands background() {
+    BackgroundCommands background() {
         return new BackgroundCommands(
                 clients.registry(), services, loops.allocator(), new SplittableRandom(base.clock().nanos()));
     }
@@ -322,7 +269,9 @@ public final class Node implements Server {
         Cluster cluster = peers.cluster();
         clients.access().start();
         peers.agreement().start();
-        sources.start(this::background);
+        for (NodeFeature feature : features) {
+            feature.beforeLoad();
+        }
         condition.loading(files.delayClients() || peers.agreement().isCatchingUp());
         base.tls().start();
         followAsConfigured();
@@ -340,18 +289,12 @@ public final class Node implements Server {
         }
         cluster.claimSlotsOfKeys();
         peers.agreement().catchUp();
-        if (search != null) {
-            search.start(this::background);
-        }
-        undo.start();
+        features.forEach(NodeFeature::afterLoad);
         condition.loading(false);
         tasks.start();
         copies.replication().start();
         peers.formation().start();
-        if (base.clustered()) {
-            following.start(this::background);
-            following.onChange(runner::planned);
-        }
+        features.forEach(NodeFeature::serving);
     }
 
     private void followAsConfigured() {
@@ -369,23 +312,18 @@ public final class Node implements Server {
 
     @Override
     public void stop() {
-        // an event loop ends only behind the script that runs on it
+        // an event loop ends only after the script that runs on it
         clients.busyScripts().end(true);
         listener.close();
         metricsPort.close();
         peers.formation().close();
-        runner.close();
-        following.close();
-        undo.close();
+        features.forEach(NodeFeature::stop);
         peers.agreement().close();
         // a role change may wait for these
         moves.transfers().close();
         peers.cluster().close();
         moves.migrations().close();
-        sources.close();
-        if (search != null) {
-            search.close();
-        }
+        features.forEach(NodeFeature::close);
         copies.replication().close();
         loops.settle();
         clients.registry().all().forEach(ClientSession::close);

@@ -25,7 +25,6 @@ import io.granary.node.config.ConfigCommands;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.StreamFollower;
-import io.granary.node.features.source.SourceCommands;
 import io.granary.node.keymigration.MigrateCommand;
 import io.granary.node.network.FileClient;
 import io.granary.node.pubsub.PubSubCommands;
@@ -80,6 +79,7 @@ final class NodeCommands {
         addData(families);
         addReplication(families);
         addCluster(families);
+        node.features().forEach(feature -> families.add(feature.commands()));
         table = new CommandTable<>(
                 families, RenamedCommands.existing(base.configuration().renamedCommands(), families, base.log()));
     }
@@ -131,8 +131,6 @@ final class NodeCommands {
         families.add(new DumpCommands(packs).table());
         families.add(new HashImportCommands().table());
         families.add(new MigrateCommand(node.moves().transfers()).table());
-        families.add(new SourceCommands(node.sources()).table());
-        families.add(node.undo().table());
     }
 
     private void addReplication(List<List<? extends Command<? super NodeCall>>> families) {
@@ -148,11 +146,7 @@ final class NodeCommands {
         families.addAll(peers.cluster().families());
         families.add(peers.agreement().commands());
         families.add(node.moves().migrations().table());
-        families.add(node.following().table());
         families.add(node.slotStats().table());
-        if (node.search() != null) {
-            families.add(node.search().table());
-        }
         families.add(ClusterModeCommands.TABLE);
         families.add(node.standalone().table());
     }

@@ -6,7 +6,6 @@ import io.granary.node.cluster.LostSlots;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
-import io.granary.node.features.source.SourcesSection;
 import io.granary.node.info.ClientsSection;
 import io.granary.node.info.CommandSections;
 import io.granary.node.info.CpuSection;
@@ -33,11 +32,11 @@ import io.granary.node.standalone.StandaloneSection;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StandaloneDatabases;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * What an operator can observe of a node: the counts of its event loops, INFO with a row for each section, and the same as a page
@@ -83,8 +82,10 @@ final class Observability {
         StandaloneSection standalone = new StandaloneSection(
                 entrances, storage.keyspace(), clients.registry(), base.configuration().text("standalone-port"),
                 base.configuration().text("standalone-tls-port"));
-        info = new Info(Stream.concat(
-                sections(base.facts(), -1).stream(), Stream.of(standalone, new SourcesSection(node.sources()))).toList());
+        List<InfoSection> sections = new ArrayList<>(sections(base.facts(), -1));
+        sections.add(standalone);
+        node.features().forEach(feature -> sections.addAll(feature.sections()));
+        info = new Info(sections);
         standaloneInfo = IntStream.range(0, clients.channels().standalone().size())
                 .mapToObj(server -> new Info(sections(base.facts().standalone(), server))).toList();
         page = new MetricsPage(info, this::clusterInfo, table, statistics, node.slowLog(), node.latency(), node.observed(),

@@ -1,22 +1,20 @@
 package io.granary.node;
 
-import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
-import io.granary.node.features.balance.LoadBalancer;
-import io.granary.node.features.search.IndexUpkeep;
-import io.granary.node.features.search.LinkFile;
-import io.granary.node.features.search.TemporaryIndexes;
-import io.granary.node.features.undo.FlushUndo;
+import io.granary.node.features.NodeFeature;
 import io.granary.node.network.EventLoops;
 import io.granary.node.slotmigration.SlotMigrations;
 import io.granary.node.snapshot.LoadingLog;
 import io.granary.slots.keyspace.HeldLongException;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 
 /**
  * The periodic tasks of a node's parts, beside {@link Housekeeping}, and their periods. All tasks run on one event loop that
  * also serves clients, so each task is short. In an idle node they run once a second, unless one of them says that it is urgent.
  */
-final class RegularTasks implements AutoCloseable {
+final class RegularTasks implements NodeFeature.Tasks, AutoCloseable {
 
     /** How often the node checks its replicas. */
     private static final long REPLICAS_PERIOD_MS = 100;
@@ -38,17 +36,13 @@ final class RegularTasks implements AutoCloseable {
 
     private final Parts node;
     private final EventLoops loops;
-    private final BackgroundCommands commands;
     private final Faults faults;
-    private final LinkFile links;
+    private final List<Runnable> releases = new CopyOnWriteArrayList<>();
 
-    /** @param commands for tasks that change keys */
-    RegularTasks(Parts node, EventLoops loops, BackgroundCommands commands) {
+    RegularTasks(Parts node, EventLoops loops) {
         this.node = node;
-        this.commands = commands;
         this.loops = loops;
         this.faults = node.base().faults();
-        links = new LinkFile(node.base().surroundings().disk(), node.base().configuration(), "search-links", node.base().log(), faults);
     }
 
     /** Starts the tasks that already run while the node loads its files. */
@@ -61,40 +55,38 @@ final class RegularTasks implements AutoCloseable {
     void start() {
         every(REPLICAS_PERIOD_MS, "replication", node.copies().replicas()::tick);
         every(CERTIFICATES_PERIOD_MS, "certificates", node.base().tls()::tick);
-        loops.urgentWhile(node.copies().replicas()::isUrgent);
+        urgentWhile(node.copies().replicas()::isUrgent);
         every(AOF_PERIOD_MS, "the append-only file", node.copies().appendOnlyFile()::tick);
-        loops.urgentWhile(node.copies().appendOnlyFile()::isUrgent);
+        urgentWhile(node.copies().appendOnlyFile()::isUrgent);
         every(TRACKING_PERIOD_MS, "the keys that clients have read", node.clients().tracking()::tick);
-        loops.urgentWhile(node.clients().tracking()::isOverLimit);
-        IndexUpkeep indexes = new IndexUpkeep(node.storage().keyspace(), node.base().condition(), loops, node.base().clock(), links);
-        every(IndexUpkeep.PERIOD_MS, "search indexes", indexes::tick);
-        every(TemporaryIndexes.PERIOD_MS, "temporary search indexes", new TemporaryIndexes(
-                node.storage().keyspace(), node.base().condition(), commands, node.base().clock())::tick);
-        every(FlushUndo.PERIOD_MS, "deleted keys that may come back", node.undo()::tick);
+        urgentWhile(node.clients().tracking()::isOverLimit);
         every(CONNECTIONS_PERIOD_MS, "MIGRATE's connections", node.moves().transfers()::closeIdle);
         if (node.base().facts().clustered()) {
             every(SlotMigrations.PERIOD_MS, "moves of slots", node.moves().migrations()::tick);
-            loops.urgentWhile(node.moves().migrations()::isUrgent);
-            if (node.search() != null) {
-                every(IndexUpkeep.PERIOD_MS, "search indexes of the cluster", node.search()::tick);
-            }
-            LoadBalancer balancer = new LoadBalancer(
-                    node.peers()::view, node.peers().nodes(), node.base().clock(), node.base().log(), node.base().configuration());
-            every(balancer.tickMs(), "the balance of the load", balancer::tick);
-            loops.urgentWhile(balancer::isUrgent);
+            urgentWhile(node.moves().migrations()::isUrgent);
             every(SLOT_STATISTICS_PERIOD_MS, "the slots' statistics", node.slotStats()::look);
         }
+        node.features().forEach(feature -> feature.schedule(this));
     }
 
-    /** Ends behind the event loops, so no task runs any more. */
+    /** Ends after the event loops, so no task runs any more. */
     @Override
     public void close() {
-        links.close();
-        commands.close();
+        releases.forEach(Runnable::run);
     }
 
-    /** Runs a task periodically. If the task fails once, it still runs the next time. */
-    private void every(long periodMs, String what, Runnable task) {
+    @Override
+    public void onEnd(Runnable release) {
+        releases.add(release);
+    }
+
+    @Override
+    public void urgentWhile(BooleanSupplier condition) {
+        loops.urgentWhile(condition);
+    }
+
+    @Override
+    public void every(long periodMs, String what, Runnable task) {
         loops.every(periodMs, () -> {
             try {
                 task.run();

@@ -6,6 +6,8 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
+import io.granary.node.fault.Faults;
+import io.granary.node.features.NodeFeature;
 import io.granary.node.features.balance.LoadBalance.Move;
 import io.granary.node.features.balance.LoadBalance.Primary;
 import io.granary.node.log.NodeLog;
@@ -31,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * Measures the load of all slots while the directive is on, and orders the moves that {@link LoadBalance} chooses. All nodes watch the slots
  * move, so each of them can continue. Only the primary with the lowest ID measures and moves.
  */
-public final class LoadBalancer {
+public final class LoadBalancer implements NodeFeature {
 
     private static final long TICK_MS = 1000;
     private static final long FAST_TICK_MS = 100;
@@ -48,6 +50,7 @@ public final class LoadBalancer {
     private final NodeConnector nodes;
     private final Clock clock;
     private final NodeLog log;
+    private final Faults faults;
     private final LongSetting slotsAnHour;
     private final LongSetting periodMs;
     private final AtomicBoolean running = new AtomicBoolean();
@@ -74,27 +77,31 @@ public final class LoadBalancer {
     }
 
     /** @param view null if cluster mode is disabled */
-    public LoadBalancer(Supplier<@Nullable ClusterView> view, NodeConnector nodes, Clock clock, NodeLog log, Configuration configuration) {
+    public LoadBalancer(
+            Supplier<@Nullable ClusterView> view, NodeConnector nodes, Clock clock, NodeLog log, Faults faults,
+            Configuration configuration) {
         this.view = view;
         this.nodes = nodes;
         this.clock = clock;
         this.log = log;
+        this.faults = faults;
         slotsAnHour = configuration.number("cluster-balance-slots-per-hour");
         periodMs = configuration.number("cluster-balance-period");
     }
 
-    /** The time between two calls of {@link #tick}. It is shorter if the node has started with a short period. */
-    public long tickMs() {
-        return periodMs.value() < TICK_MS ? FAST_TICK_MS : TICK_MS;
+    @Override
+    public void schedule(Tasks tasks) {
+        tasks.every(hasShortPeriod() ? FAST_TICK_MS : TICK_MS, "the balance of the load", this::tick);
+        tasks.urgentWhile(() -> slotsAnHour.value() > 0 && hasShortPeriod());
     }
 
-    /** Whether a rest of the node would delay a measurement. */
-    public boolean isUrgent() {
-        return slotsAnHour.value() > 0 && periodMs.value() < TICK_MS;
+    /** Whether the period is shorter than the time between the ticks of an idle node. */
+    private boolean hasShortPeriod() {
+        return periodMs.value() < TICK_MS;
     }
 
     /** Called regularly on an event loop, so the work is done on another thread. */
-    public void tick() {
+    void tick() {
         ClusterView now = view.get();
         if (slotsAnHour.value() == 0 || now == null) {
             watch = running.get() ? watch : null;
@@ -107,10 +114,13 @@ public final class LoadBalancer {
             Thread.ofVirtual().name("balance").start(() -> {
                 try {
                     look(its, now);
-                } catch (IOException | RuntimeException failure) {
+                } catch (IOException failure) {
                     // the next turn asks again
                     log.verbose("Balancing: the load cannot be measured: " + failure.getMessage());
                     its.measures = false;
+                } catch (RuntimeException | Error fault) {
+                    its.measures = false;
+                    faults.report("the balance of the load", fault);
                 } finally {
                     running.set(false);
                 }

@@ -17,9 +17,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>In the slots of a cluster, an index is made for its first search. From then on, it is kept up to date like the others.
  */
-public final class IndexUpkeep {
+final class IndexUpkeep {
 
-    public static final long PERIOD_MS = 100;
+    static final long PERIOD_MS = 100;
 
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long PAUSE_MS = 4;
@@ -45,7 +45,7 @@ public final class IndexUpkeep {
     private long busyNanos;
 
     /** @param links of the indexes in databases whose keys lie in one slot */
-    public IndexUpkeep(Keyspace keyspace, NodeCondition condition, EventLoops loops, Clock clock, LinkFile links) {
+    IndexUpkeep(Keyspace keyspace, NodeCondition condition, EventLoops loops, Clock clock, LinkFile links) {
         this.keyspace = keyspace;
         this.condition = condition;
         this.loops = loops;
@@ -54,7 +54,7 @@ public final class IndexUpkeep {
     }
 
     /** Takes a turn, unless one is scheduled already. */
-    public void tick() {
+    void tick() {
         if (!goesOn) {
             turn();
         }

@@ -13,6 +13,7 @@ import io.granary.node.dispatch.ClusterIndexes;
 import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
+import io.granary.node.features.NodeFeature;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
@@ -29,7 +30,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The search indexes over all slots of a cluster: what this node answers to clients, and to the other nodes. */
-public final class SearchService implements AutoCloseable {
+public final class SearchService implements NodeFeature {
 
     /** The first argument of CLUSTER SEARCH that belongs to the client's request. */
     private static final int REQUEST = 4;
@@ -41,16 +42,20 @@ public final class SearchService implements AutoCloseable {
     private final ClusterCursors cursors;
     private final ClusterSearch search;
     private final ForgottenIndexes forgotten;
+    private final Supplier<BackgroundCommands> deleting;
 
+    /** @param deleting makes what deletes keys */
     public SearchService(
             SharedIndexes definitions, Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition,
-            NodeConnector connector, Clock clock, Supplier<ByteBufAllocator> allocator, SplittableRandom random, Faults faults,
-            LinkFile links) {
+            NodeConnector connector, Clock clock, Supplier<ByteBufAllocator> allocator, Supplier<BackgroundCommands> deleting,
+            SplittableRandom random, Faults faults, LinkFile links) {
         this.definitions = definitions;
+        this.deleting = deleting;
         LaterReplies replies = new LaterReplies(allocator, keyspace.heapShare(), faults);
         local = new LocalSearches(keyspace, view, condition, clock, replies, random.split(), faults, links);
         connections = new ShardConnections(connector);
-        aggregations = new MergedAggregations(keyspace.heapShare(), () -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()));
+        aggregations = new MergedAggregations(
+                keyspace.heapShare(), () -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()));
         Definitions changes = new Definitions(definitions, keyspace);
         Shards shards = new Shards(view, local, connections, clock);
         Supplier<SplittableRandom> generators = () -> {
@@ -64,12 +69,9 @@ public final class SearchService implements AutoCloseable {
         forgotten = new ForgottenIndexes(changes, local::temporary, view, shards, keyspace.heapShare(), clock);
     }
 
-    /**
-     * Begins to index the keys of this node.
-     *
-     * @param deleting makes what deletes keys
-     */
-    public void start(Supplier<BackgroundCommands> deleting) {
+    /** Begins to index the keys of this node. */
+    @Override
+    public void afterLoad() {
         local.start(deleting);
         definitions.onChange(local::define);
     }
@@ -80,13 +82,17 @@ public final class SearchService implements AutoCloseable {
     }
 
     /** Brings the indexes up to date while there is time, and deletes those that were forgotten. */
-    public void tick() {
-        local.tick();
-        forgotten.tick();
+    @Override
+    public void schedule(Tasks tasks) {
+        tasks.every(IndexUpkeep.PERIOD_MS, "search indexes of the cluster", () -> {
+            local.tick();
+            forgotten.tick();
+        });
     }
 
     /** The command with which nodes ask each other. */
-    public List<Command<NodeCall>> table() {
+    @Override
+    public List<Command<NodeCall>> commands() {
         return Command.family(Group.CLUSTER,
                 Command.of("CLUSTER SEARCH", "slots statistics command [argument ...]", this::searchHere)
                         .doc("Granary 0.1.0", "O(N) where N is the number of documents that match",
@@ -111,7 +117,7 @@ public final class SearchService implements AutoCloseable {
         local.search(copy, slots, ClusterSearch.text(call.request(), 3), found -> LaterReplies.send(client, found));
     }
 
-    /** Ends the searches. Call this before the data is freed. */
+    /** Ends the searches. */
     @Override
     public void close() {
         connections.close();

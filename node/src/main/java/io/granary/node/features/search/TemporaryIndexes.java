@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
  * Deletes the indexes with the option TEMPORARY, and their keys, after they were not used for too long. Only the primary does so, because it alone
  * knows the searches. After a failover, the time begins anew.
  */
-public final class TemporaryIndexes {
+final class TemporaryIndexes {
 
-    public static final long PERIOD_MS = 1000;
+    static final long PERIOD_MS = 1000;
 
     private final Keyspace keyspace;
     private final NodeCondition condition;
     private final BackgroundCommands commands;
     private final Clock clock;
 
-    public TemporaryIndexes(Keyspace keyspace, NodeCondition condition, BackgroundCommands commands, Clock clock) {
+    TemporaryIndexes(Keyspace keyspace, NodeCondition condition, BackgroundCommands commands, Clock clock) {
         this.keyspace = keyspace;
         this.condition = condition;
         this.commands = commands;
@@ -31,7 +31,7 @@ public final class TemporaryIndexes {
     }
 
     /** Looks for indexes that were forgotten. */
-    public void tick() {
+    void tick() {
         if (condition.loading() || condition.scriptsBusy() || !keyspace.events().areFollowed()) {
             return;
         }

@@ -7,9 +7,12 @@ import io.granary.node.client.ClientSession;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.InternalCommands;
+import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.SourcedKeys;
 import io.granary.node.fault.Faults;
+import io.granary.node.features.NodeFeature;
 import io.granary.node.features.source.SourceList.Found;
+import io.granary.node.info.InfoSection;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.StartFailure;
 import io.granary.node.routing.Endpoints;
@@ -40,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * The sources of a node, from the start to the end. Commands come here before and after they run: {@link NeededKeys} loads what they
  * need, and {@link ChangedKeys} passes on what they change. Only keys of database 0 have sources.
  */
-public final class KeySources implements SourcedKeys, AutoCloseable {
+public final class KeySources implements NodeFeature, SourcedKeys {
 
     /** What stores loaded values and keeps the queues. */
     private static final List<String> COMMANDS = List.of(
@@ -53,6 +56,7 @@ public final class KeySources implements SourcedKeys, AutoCloseable {
     private final NodeCondition condition;
     private final Supplier<@Nullable ClusterView> view;
     private final Endpoints endpoints;
+    private final Supplier<BackgroundCommands> background;
     private final Clock clock;
     private final NodeLog log;
     private final Faults faults;
@@ -66,10 +70,12 @@ public final class KeySources implements SourcedKeys, AutoCloseable {
     /**
      * @param drivers the folder with JDBC drivers
      * @param latestVersion the highest version of a change that the data or the log of this node have had
+     * @param background makes what stores loaded values
      */
     public KeySources(
             List<SourceDefinition> definitions, Path drivers, Keyspace keyspace, AtomicLong latestVersion, NodeCondition condition,
-            Supplier<@Nullable ClusterView> view, Endpoints endpoints, Clock clock, NodeLog log, Faults faults) {
+            Supplier<@Nullable ClusterView> view, Endpoints endpoints, Supplier<BackgroundCommands> background, Clock clock, NodeLog log,
+            Faults faults) {
         this.latestVersion = latestVersion;
         this.definitions = definitions;
         this.drivers = drivers;
@@ -77,6 +83,7 @@ public final class KeySources implements SourcedKeys, AutoCloseable {
         this.condition = condition;
         this.view = view;
         this.endpoints = endpoints;
+        this.background = background;
         this.clock = clock;
         this.log = log;
         this.faults = faults;
@@ -86,8 +93,19 @@ public final class KeySources implements SourcedKeys, AutoCloseable {
         return !definitions.isEmpty();
     }
 
-    /** Opens the sources, before the first command runs. */
-    public void start(Supplier<BackgroundCommands> background) throws StartFailure {
+    @Override
+    public List<Command<NodeCall>> commands() {
+        return new SourceCommands(this).table();
+    }
+
+    @Override
+    public List<InfoSection> sections() {
+        return List.of(new SourcesSection(this));
+    }
+
+    /** Opens the sources. */
+    @Override
+    public void beforeLoad() throws StartFailure {
         if (!any()) {
             return;
         }
@@ -123,10 +141,11 @@ public final class KeySources implements SourcedKeys, AutoCloseable {
     }
 
     /**
-     * Lets the waiting clients look again whether this node still serves them. The node may get its slots back after another one has
+     * Lets the waiting clients check again whether this node still serves them. The node may get its slots back after another one has
      * written rows, so it forgets which rows were missing.
      */
-    public void lookAgain() {
+    @Override
+    public void servesLess() {
         all().forEach(source -> source.missing().clear());
         if (loads != null) {
             loads.wakeAll();

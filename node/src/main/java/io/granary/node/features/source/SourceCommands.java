@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Locale;
 
 /** SOURCE: the databases and web services from which keys come. */
-public final class SourceCommands {
+final class SourceCommands {
 
     private static final HelpText HELP = new HelpText(
             "LIST",
@@ -38,11 +38,11 @@ public final class SourceCommands {
 
     private final KeySources sources;
 
-    public SourceCommands(KeySources sources) {
+    SourceCommands(KeySources sources) {
         this.sources = sources;
     }
 
-    public List<Command<NodeCall>> table() {
+    List<Command<NodeCall>> table() {
         return Command.family(Group.SERVER,
                 Command.<NodeCall>container("SOURCE")
                         .doc("Granary 0.1.0", "Depends on subcommand.", "A container for commands on the sources of keys."),

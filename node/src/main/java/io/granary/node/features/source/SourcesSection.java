@@ -4,11 +4,11 @@ import io.granary.node.info.InfoSection;
 import io.granary.node.info.InfoWriter;
 
 /** {@code # Sources}: a line for each source of the node. It is shown by default if there is any. */
-public final class SourcesSection implements InfoSection {
+final class SourcesSection implements InfoSection {
 
     private final KeySources sources;
 
-    public SourcesSection(KeySources sources) {
+    SourcesSection(KeySources sources) {
         this.sources = sources;
     }
 

@@ -11,6 +11,7 @@ import io.granary.node.config.LongSetting;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
+import io.granary.node.features.NodeFeature;
 import io.granary.node.log.NodeLog;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.system.Clock;
@@ -29,9 +30,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** UNDO: decides how long the node keeps the keys that FLUSHALL and FLUSHDB have deleted, and brings them back. */
-public final class FlushUndo implements AutoCloseable {
+public final class FlushUndo implements NodeFeature {
 
-    public static final long PERIOD_MS = 100;
+    private static final long PERIOD_MS = 100;
 
     /** The node gives the keys up when less than this part of the machine's memory is available. */
     private static final int SPARE_SHARE = 16;
@@ -83,12 +84,19 @@ public final class FlushUndo implements AutoCloseable {
         keyspace.onFlush(_ -> flushedAgain());
     }
 
-    /** Called when the node has loaded its files. The node does not keep the keys that flushes in these files have deleted. */
-    public void start() {
+    /** The node does not keep the keys that flushes in its files have deleted. */
+    @Override
+    public void afterLoad() {
         flushed.want(seconds.value() > 0);
     }
 
-    public List<Command<NodeCall>> table() {
+    @Override
+    public void schedule(Tasks tasks) {
+        tasks.every(PERIOD_MS, "deleted keys that may come back", this::tick);
+    }
+
+    @Override
+    public List<Command<NodeCall>> commands() {
         return Command.family(Group.SERVER,
                 Command.<NodeCall>container("UNDO").doc("Granary 0.1.0", "Depends on subcommand.", "A container for commands that undo a flush."),
                 Command.of("UNDO FLUSHALL", "[MOVED]", this::begin)
@@ -172,7 +180,7 @@ public final class FlushUndo implements AutoCloseable {
     }
 
     /** Gives up the keys whose time is over, or all keys if their memory is needed. */
-    public void tick() {
+    private void tick() {
         flushed.want(seconds.value() > 0);
         if (flushed.bytes() > 0 && !isRunning()) {
             long nowMs = services.clock().unixMs();
@@ -189,7 +197,7 @@ public final class FlushUndo implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void stop() {
         Thread last;
         synchronized (this) {
             closed = true;

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * @param acknowledgements those of the replicas of this node
  */
 public record LinkServices(
-        Supplier<ClusterView> view, CommandTable<NodeCall> table, Supplier<BackgroundCommands> commands,
+        Supplier<ClusterView> view, Supplier<CommandTable<NodeCall>> table, Supplier<BackgroundCommands> commands,
         Acknowledgements acknowledgements, NodeConnector nodes, Supplier<ByteBufAllocator> allocator, Configuration configuration, Clock clock, Faults faults, NodeLog log) {
 
     /** A keyspace for commands over several slots. */

@@ -70,7 +70,7 @@ final class LogSteps implements AutoCloseable {
     LogSteps(
             Place from, Target target, LeftOut leftOut, ClusterFunctions functions, Owners owners, Progress progress, Results results,
             LinkServices services) {
-        table = services.table();
+        table = services.table().get();
         clock = services.clock();
         manySlots = new ManySlots(table, target, leftOut, owners, progress, results, services::scratch, parts);
         this.target = target;

@@ -1,0 +1,93 @@
+package io.granary.node;
+
+import io.granary.node.client.ClientSession;
+import io.granary.node.config.Configuration;
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.dispatch.ClusterIndexes;
+import io.granary.node.dispatch.SourcedKeys;
+import io.granary.node.features.NodeFeature;
+import io.granary.node.features.balance.LoadBalancer;
+import io.granary.node.features.following.FollowedCommand;
+import io.granary.node.features.following.Following;
+import io.granary.node.features.following.link.FollowingFeature;
+import io.granary.node.features.following.link.LinkServices;
+import io.granary.node.features.search.LinkFile;
+import io.granary.node.features.search.LocalIndexes;
+import io.granary.node.features.search.SearchService;
+import io.granary.node.features.source.KeySources;
+import io.granary.node.features.undo.FlushUndo;
+import io.granary.node.features.undo.MovedKeys;
+import io.granary.node.system.Machine;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The optional features of a node. This is the only class of the core that knows them.
+ *
+ * <p>Two features take part in commands of the core. The dispatchers get each of them as a single field, so that no command goes through
+ * the list.
+ *
+ * @param all in the order in which they start, and in which they stop
+ * @param sourcedKeys null if no source is defined
+ * @param clusterIndexes null without a cluster
+ */
+record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nullable ClusterIndexes clusterIndexes) {
+
+    /** @param node supplies its commands and its event loops later */
+    static Features of(Foundation base, Storage storage, Clients clients, Peers peers, Copies copies, Node node) {
+        NodeFeature following = following(base, storage, clients, peers, copies, node);
+        KeySources sources = sources(base, storage, peers, node);
+        SourcedKeys sourcedKeys = sources.any() ? sources : null;
+        NodeFeature indexes = new LocalIndexes(
+                storage.keyspace(), base.condition(), node::loops, node::background, base.clock(), linkFile(base, "search-links"));
+        NodeFeature undo = undo(base, storage, peers, copies, node);
+        if (!base.clustered()) {
+            return new Features(List.of(following, sources, indexes, undo), sourcedKeys, null);
+        }
+        SearchService search = new SearchService(
+                peers.agreement().indexes(), storage.keyspace(), peers::view, base.condition(), peers.nodes(), base.clock(),
+                node::allocator, node::background, base.random().split(), base.faults(), linkFile(base, "search-links-cluster"));
+        NodeFeature balance = new LoadBalancer(peers::view, peers.nodes(), base.clock(), base.log(), base.faults(), base.configuration());
+        return new Features(List.of(following, sources, indexes, search, undo, balance), sourcedKeys, search.answers());
+    }
+
+    private static NodeFeature following(Foundation base, Storage storage, Clients clients, Peers peers, Copies copies, Node node) {
+        Following following = new Following(peers.agreement().following(), storage.keyspace(), base.condition(), base.faults(), base.log());
+        FollowedCommand followed = new FollowedCommand(
+                following, storage.keyspace(), peers.connector(), peers.changes(), copies.replicas(), node::services,
+                session -> repeats(base, clients, node, session),
+                session -> node.loops().dispatcher(session.channel().eventLoop()).announceChanges());
+        return new FollowingFeature(base.clustered(), following, followed, new LinkServices(
+                peers.cluster()::view, node::table, node::background, copies.replicas().acknowledgements(), peers.nodes(), node::allocator,
+                base.configuration(), base.clock(), base.faults(), base.log()));
+    }
+
+    /** What applies the changes of another server that come over a connection. */
+    private static BackgroundCommands repeats(Foundation base, Clients clients, Node node, ClientSession session) {
+        return new BackgroundCommands(
+                clients.registry(), node.services(), node.allocator(), new SplittableRandom(base.clock().nanos()),
+                node.loops().dispatcher(session.channel().eventLoop()).statistics(), true);
+    }
+
+    private static KeySources sources(Foundation base, Storage storage, Peers peers, Node node) {
+        Configuration configuration = base.configuration();
+        return new KeySources(
+                configuration.sources().definitions(), configuration.directory().resolve(configuration.text("source-drivers").value()),
+                storage.keyspace(), storage.sourceVersion(), base.condition(), peers::view, peers.cluster().endpoints(), node::background,
+                base.clock(), base.log(), base.faults());
+    }
+
+    private static LinkFile linkFile(Foundation base, String name) {
+        return new LinkFile(base.surroundings().disk(), base.configuration(), name, base.log(), base.faults());
+    }
+
+    private static NodeFeature undo(Foundation base, Storage storage, Peers peers, Copies copies, Node node) {
+        return new FlushUndo(
+                storage.keyspace(), base.condition(), base.configuration().number("undo-flush-seconds"), Machine.memoryBytes(),
+                Machine::availableBytes,
+                new FlushUndo.Services(
+                        peers::view, node::table, node::background, () -> new MovedKeys(peers.nodes()),
+                        copies.persistence().saves()::replaced, base.clock(), base.faults(), base.log()));
+    }
+}

@@ -1,0 +1,48 @@
+package io.granary.node.features.following.link;
+
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.features.NodeFeature;
+import io.granary.node.features.following.FollowCommands;
+import io.granary.node.features.following.FollowedCommand;
+import io.granary.node.features.following.Following;
+import io.granary.node.features.following.PlanChanges;
+import io.granary.slots.command.Command;
+import java.util.List;
+
+/** Following as a part of a node. It connects the plan, the runner and the commands. Without a cluster, it only has the commands. */
+public final class FollowingFeature implements NodeFeature {
+
+    private final boolean clustered;
+    private final Following following;
+    private final LinkServices services;
+    private final Runner runner;
+    private final FollowCommands commands;
+
+    public FollowingFeature(boolean clustered, Following following, FollowedCommand followed, LinkServices services) {
+        this.clustered = clustered;
+        this.following = following;
+        this.services = services;
+        PlanChanges plans = new PlanChanges(following, services.view(), services.nodes(), services.clock());
+        runner = new Runner(services, services.configuration().directory().resolve("following"), following::inForce, plans::end);
+        commands = new FollowCommands(clustered, following, plans, followed, new LinkReports(following::plan, runner, services)::run);
+    }
+
+    @Override
+    public List<Command<NodeCall>> commands() {
+        return commands.table();
+    }
+
+    @Override
+    public void serving() {
+        if (clustered) {
+            following.start(services.commands());
+            following.onChange(runner::planned);
+        }
+    }
+
+    @Override
+    public void stop() {
+        runner.close();
+        following.close();
+    }
+}

@@ -1,0 +1,45 @@
+package io.granary.node.features.search;
+
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.features.NodeFeature;
+import io.granary.node.network.EventLoops;
+import io.granary.node.system.Clock;
+import io.granary.slots.keyspace.Keyspace;
+import java.util.function.Supplier;
+
+/** The periodic work on the search indexes that lie in one slot. A node has these with and without a cluster. */
+public final class LocalIndexes implements NodeFeature {
+
+    private final Keyspace keyspace;
+    private final NodeCondition condition;
+    private final Supplier<EventLoops> loops;
+    private final Supplier<BackgroundCommands> background;
+    private final Clock clock;
+    private final LinkFile links;
+
+    /**
+     * @param background makes what deletes temporary indexes
+     * @param links of the indexes in databases whose keys lie in one slot
+     */
+    public LocalIndexes(
+            Keyspace keyspace, NodeCondition condition, Supplier<EventLoops> loops, Supplier<BackgroundCommands> background, Clock clock,
+            LinkFile links) {
+        this.keyspace = keyspace;
+        this.condition = condition;
+        this.loops = loops;
+        this.background = background;
+        this.clock = clock;
+        this.links = links;
+    }
+
+    @Override
+    public void schedule(Tasks tasks) {
+        BackgroundCommands commands = background.get();
+        tasks.onEnd(links::close);
+        tasks.onEnd(commands::close);
+        tasks.every(IndexUpkeep.PERIOD_MS, "search indexes", new IndexUpkeep(keyspace, condition, loops.get(), clock, links)::tick);
+        tasks.every(
+                TemporaryIndexes.PERIOD_MS, "temporary search indexes", new TemporaryIndexes(keyspace, condition, commands, clock)::tick);
+    }
+}
