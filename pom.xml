@@ -31,10 +31,12 @@
     <developerConnection>scm:git:${granary.address}</developerConnection>
   </scm>
 
-  <!-- The arrows: {tools, testing} -> node -> {persistence, gossip} -> slots -> resp, and node -> {lua, sources}. -->
+  <!-- The arrows: {tools, testing} -> node -> persistence -> modules -> slots -> resp, node -> gossip -> slots,
+       and node -> {lua, sources}. -->
   <modules>
     <module>resp</module>
     <module>slots</module>
+    <module>modules</module>
     <module>lua</module>
     <module>gossip</module>
     <module>persistence</module>
@@ -127,6 +129,11 @@
       <dependency>
         <groupId>io.granary</groupId>
         <artifactId>slots</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.granary</groupId>
+        <artifactId>modules</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

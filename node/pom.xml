@@ -19,6 +19,10 @@
     </dependency>
     <dependency>
       <groupId>io.granary</groupId>
+      <artifactId>modules</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.granary</groupId>
       <artifactId>lua</artifactId>
     </dependency>
     <dependency>
@@ -180,7 +184,7 @@
 
   <profiles>
     <profile>
-      <!-- The transcripts of slots' tests, played against a whole node; a build without tests has no such jar. -->
+      <!-- The transcripts of slots and modules, played against a whole node; a build without tests has no such jars. -->
       <id>tests</id>
       <activation>
         <property><name>!maven.test.skip</name></property>
@@ -189,6 +193,13 @@
         <dependency>
           <groupId>io.granary</groupId>
           <artifactId>slots</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.granary</groupId>
+          <artifactId>modules</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>
           <scope>test</scope>

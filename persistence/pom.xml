@@ -17,5 +17,9 @@
       <groupId>io.granary</groupId>
       <artifactId>slots</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.granary</groupId>
+      <artifactId>modules</artifactId>
+    </dependency>
   </dependencies>
 </project>

@@ -18,6 +18,7 @@ import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import io.granary.gossip.machine.Gossip;
 import io.granary.lua.LuaState;
+import io.granary.modules.DataTypes;
 import io.granary.node.Node;
 import io.granary.persistence.disk.Disk;
 import io.granary.resp.Request;
@@ -42,11 +43,11 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ArchitectureTest {
 
-    private static final String[] BELOW_NODE =
-        {"io.granary.resp..", "io.granary.slots..", "io.granary.lua..", "io.granary.gossip..", "io.granary.persistence.."};
+    private static final String[] BELOW_NODE = {"io.granary.resp..", "io.granary.slots..", "io.granary.modules..", "io.granary.lua..",
+        "io.granary.gossip..", "io.granary.persistence.."};
 
-    private static final List<String> MODULES = List.of("resp", "slots", "lua", "gossip", "persistence", "sources", "node", "tools",
-            "testing");
+    private static final List<String> MODULES = List.of("resp", "slots", "modules", "lua", "gossip", "persistence", "sources", "node",
+            "tools", "testing");
 
     private static final Set<String> CLOCK_METHODS = Set.of("now", "currentTimeMillis", "nanoTime");
 
@@ -68,21 +69,22 @@ class ArchitectureTest {
 
     @BeforeAll
     void readTheClasses() {
-        granary = new ClassFileImporter().importUrls(
-                Stream.of(Request.class, Slot.class, LuaState.class, Gossip.class, Disk.class, SourceDefinition.class, Node.class).map(
-                        type -> type.getProtectionDomain().getCodeSource().getLocation()).toList());
+        granary = new ClassFileImporter().importUrls(Stream.of(
+                Request.class, Slot.class, DataTypes.class, LuaState.class, Gossip.class, Disk.class, SourceDefinition.class, Node.class)
+                .map(type -> type.getProtectionDomain().getCodeSource().getLocation()).toList());
     }
 
     private void check(ArchRule rule) {
-        rule.allowEmptyShould(true).check(granary);
+        rule.check(granary);
     }
 
     @Test
     void theModulesPointDownwards() {
-        check(layeredArchitecture().consideringOnlyDependenciesInLayers().withOptionalLayers(true)
+        check(layeredArchitecture().consideringOnlyDependenciesInLayers()
                 .layer("node").definedBy("io.granary.node..")
                 .layer("persistence").definedBy("io.granary.persistence..")
                 .layer("gossip").definedBy("io.granary.gossip..")
+                .layer("modules").definedBy("io.granary.modules..")
                 .layer("slots").definedBy("io.granary.slots..")
                 .layer("lua").definedBy("io.granary.lua..")
                 .layer("sources").definedBy("io.granary.sources..")
@@ -90,10 +92,11 @@ class ArchitectureTest {
                 .whereLayer("node").mayNotBeAccessedByAnyLayer()
                 .whereLayer("persistence").mayOnlyBeAccessedByLayers("node")
                 .whereLayer("gossip").mayOnlyBeAccessedByLayers("node")
-                .whereLayer("slots").mayOnlyBeAccessedByLayers("node", "persistence", "gossip")
+                .whereLayer("modules").mayOnlyBeAccessedByLayers("node", "persistence")
+                .whereLayer("slots").mayOnlyBeAccessedByLayers("node", "persistence", "modules", "gossip")
                 .whereLayer("lua").mayOnlyBeAccessedByLayers("node")
                 .whereLayer("sources").mayOnlyBeAccessedByLayers("node")
-                .whereLayer("resp").mayOnlyBeAccessedByLayers("node", "slots"));
+                .whereLayer("resp").mayOnlyBeAccessedByLayers("node", "modules", "slots"));
     }
 
     @Test

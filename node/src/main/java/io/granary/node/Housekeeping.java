@@ -1,5 +1,6 @@
 package io.granary.node;
 
+import io.granary.modules.DataTypes;
 import io.granary.node.changes.FieldRemovals;
 import io.granary.node.changes.ImplicitDeletes;
 import io.granary.node.changes.UnitLog;
@@ -73,7 +74,7 @@ final class Housekeeping {
         this.replicaExpiries = replicaExpiries;
         this.blocked = blocked;
         idleSeconds = configuration.number("timeout");
-        fields = new ExpiredElements(keyspace, condition::removesExpired, new FieldRemovals(units));
+        fields = new ExpiredElements(DataTypes.KINDS, keyspace, condition::removesExpired, new FieldRemovals(units));
         removals = new ImplicitDeletes(units, configuration.flag("lazyfree-lazy-expire"));
         faults = node.base().faults();
     }

@@ -1,5 +1,6 @@
 package io.granary.node;
 
+import io.granary.modules.DataCommands;
 import io.granary.node.aof.AofCommands;
 import io.granary.node.aof.AofReload;
 import io.granary.node.commands.Authentication;
@@ -38,7 +39,6 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.commands.CommandCommands;
-import io.granary.slots.commands.SlotCommands;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -70,7 +70,7 @@ final class NodeCommands {
         copies = node.copies();
         this.observability = observability;
         this.fileClients = fileClients;
-        List<List<? extends Command<? super NodeCall>>> families = new ArrayList<>(SlotCommands.FAMILIES);
+        List<List<? extends Command<? super NodeCall>>> families = new ArrayList<>(DataCommands.FAMILIES);
         families.add(TransactionCommands.TABLE);
         families.add(CommandCommands.rows(this::table));
         addClients(families);

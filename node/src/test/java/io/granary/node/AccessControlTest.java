@@ -2,13 +2,13 @@ package io.granary.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.modules.DataCommands;
 import io.granary.node.acl.User;
 import io.granary.node.acl.Users;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
 import io.granary.slots.command.CommandTable;
-import io.granary.slots.commands.SlotCommands;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Users that are declared in the configuration. */
 class AccessControlTest {
 
-    private static final CommandTable<NodeCall> TABLE = new CommandTable<>(SlotCommands.FAMILIES);
+    private static final CommandTable<NodeCall> TABLE = new CommandTable<>(DataCommands.FAMILIES);
 
     @TempDir
     private Path folder;

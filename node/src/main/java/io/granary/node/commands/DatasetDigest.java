@@ -1,7 +1,7 @@
 package io.granary.node.commands;
 
+import io.granary.modules.DataTypes;
 import io.granary.slots.command.ValueDigest;
-import io.granary.slots.types.ValueKinds;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
@@ -89,7 +89,7 @@ final class DatasetDigest implements ValueDigest {
 
     private void addValue(SlotStore store, long record) {
         mix(ofKey, store.type(record));
-        ValueKinds.of(ValueType.of(store.type(record))).digest(store, record, this);
+        DataTypes.KINDS.of(ValueType.of(store.type(record))).digest(store, record, this);
         if (store.expiry(record) != NO_EXPIRY) {
             sha1.update(EXPIRES);
             combine(ofKey);

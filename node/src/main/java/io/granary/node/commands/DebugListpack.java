@@ -1,16 +1,17 @@
 package io.granary.node.commands;
 
+import io.granary.modules.DataTypes;
 import io.granary.node.config.NumberText;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
 import io.granary.slots.command.Errors;
-import io.granary.slots.types.PackedParts;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
+import io.granary.slots.types.PackedParts;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 
@@ -53,7 +54,7 @@ final class DebugListpack {
                 throw Errors.err("Not a listpack encoded object.");
             }
             if (store.isLarge(record)) {
-                try (PackedParts parts = new PackedParts(store.newTrees())) {
+                try (PackedParts parts = new PackedParts(DataTypes.KINDS, store.newTrees())) {
                     parts.forEach(store, record, part -> print(part.segment(), 0));
                 }
             } else {

@@ -11,6 +11,7 @@ import static io.granary.slots.command.KeyFlag.OW;
 import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
+import io.granary.modules.DataTypes;
 import io.granary.node.config.BooleanSetting;
 import io.granary.node.snapshot.ValueIntake;
 import io.granary.persistence.rdb.DumpPayload;
@@ -23,7 +24,6 @@ import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.types.ValueKinds;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
@@ -154,11 +154,12 @@ public final class DumpCommands {
 
     /** Type and encoding of a small value. The form does not tell everything, for example not whether a member of a sorted set expires. */
     private static int kind(SlotCall call, RdbValue value) {
-        return ValueKinds.kindOf(value.type(), value.form(), value.bytes().segment(), 0, value.bytes().length(), call.settings().limits());
+        return DataTypes.KINDS.kindOf(
+                value.type(), value.form(), value.bytes().segment(), 0, value.bytes().length(), call.settings().limits());
     }
 
     private static void requireOfReplicas(SlotCall call, ValueType type, Encoding encoding) {
-        call.require(ValueKinds.of(type).since(encoding));
+        call.require(DataTypes.KINDS.of(type).since(encoding));
     }
 
     private static void remove(SlotCall call, long previous) {
@@ -190,7 +191,7 @@ public final class DumpCommands {
 
     private static long putWhole(SlotCall call, RdbValue value, long expiryMs) {
         Request request = call.request();
-        return ValueKinds.put(
+        return DataTypes.KINDS.put(
                 call.store(), request.bytes(), request.offset(KEY), request.length(KEY), call.hash(KEY),
                 value.bytes().segment(), 0, value.bytes().length(), kind(call, value), expiryMs);
     }

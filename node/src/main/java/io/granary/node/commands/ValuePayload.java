@@ -1,11 +1,12 @@
 package io.granary.node.commands;
 
+import io.granary.modules.DataTypes;
 import io.granary.persistence.rdb.DumpPayload;
-import io.granary.slots.types.PackedParts;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.tree.Trees;
+import io.granary.slots.types.PackedParts;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
@@ -22,7 +23,7 @@ public final class ValuePayload {
     public static MemorySegment of(SlotStore store, long record, boolean pack, Arena arena) {
         if (store.isLarge(record)) {
             Trees trees = store.newTrees();
-            try (PackedParts parts = new PackedParts(trees)) {
+            try (PackedParts parts = new PackedParts(DataTypes.KINDS, trees)) {
                 return DumpPayload.of(ValueType.of(store.type(record)), trees.head(store.head(record)),
                         visitor -> parts.forEach(store, record, visitor), pack, arena);
             }

@@ -1,12 +1,12 @@
 package io.granary.node.dispatch;
 
+import io.granary.modules.DataTypes;
 import io.granary.resp.Frame;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
-import io.granary.slots.types.ValueKinds;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 
@@ -29,7 +29,7 @@ final class LimitedCollections {
         CollectionLimit limit = record == SlotStore.NONE ? null : store.notes().limit(record);
         while (limit != null && record != SlotStore.NONE) {
             ValueType type = ValueType.of(store.type(record));
-            long length = ValueKinds.of(type).size(store, record);
+            long length = DataTypes.KINDS.of(type).size(store, record);
             long surplus = surplus(limit, store.memoryUsage(record), length);
             if (surplus <= 0) {
                 return;

@@ -5,6 +5,7 @@ import static io.granary.node.slotmigration.PackedRecords.HEAD_BYTES;
 import static io.granary.node.slotmigration.PackedRecords.INT;
 import static io.granary.node.slotmigration.PackedRecords.LONG;
 
+import io.granary.modules.DataTypes;
 import io.granary.node.changes.Propagation;
 import io.granary.node.commands.ValueEffects;
 import io.granary.node.dispatch.StreamException;
@@ -16,7 +17,6 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.command.ValueKind;
-import io.granary.slots.types.ValueKinds;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
@@ -162,19 +162,19 @@ final class RecordImporter implements AutoCloseable {
         int kind = PackedRecords.kind(bytes.get(BYTE, at + PackedRecords.PART));
         if (kind == PackedRecords.BEGINNING) {
             kind = Encoding.of(SlotCall.encodingOf(bytes, value, valueLength)).kind(ValueType.STRING);
-        } else if (!ValueKinds.isValid(kind, bytes, value, valueLength)) {
+        } else if (!DataTypes.KINDS.isValid(kind, bytes, value, valueLength)) {
             throw StreamException.unreadable("a damaged value, or one of an unknown type");
         }
         if (propagation.active()) {
-            propagation.require(ValueKinds.of(ValueType.ofKind(kind)).since(Encoding.ofKind(kind)), true);
+            propagation.require(DataTypes.KINDS.of(ValueType.ofKind(kind)).since(Encoding.ofKind(kind)), true);
         }
         long hash = keyspace.hash(bytes, key, keyLength);
         long record;
-        ValueKind type = ValueKinds.of(ValueType.ofKind(kind));
+        ValueKind type = DataTypes.KINDS.of(ValueType.ofKind(kind));
         try (NativeBytes preferred = type.hasNewForm() ? new NativeBytes() : null) {
             record = preferred != null && type.writeNewForm(bytes, value, valueLength, preferred)
-                    ? ValueKinds.put(store, bytes, key, keyLength, hash, preferred.segment(), 0, preferred.length(), kind, expiryMs)
-                    : ValueKinds.put(store, bytes, key, keyLength, hash, bytes, value, valueLength, kind, expiryMs);
+                    ? DataTypes.KINDS.put(store, bytes, key, keyLength, hash, preferred.segment(), 0, preferred.length(), kind, expiryMs)
+                    : DataTypes.KINDS.put(store, bytes, key, keyLength, hash, bytes, value, valueLength, kind, expiryMs);
         } catch (CommandException _) {
             throw StreamException.unreadable("a damaged value");
         }
@@ -217,8 +217,8 @@ final class RecordImporter implements AutoCloseable {
 
     private void addElements(SlotStore store, long record, long hash, MemorySegment bytes, long piece, int length)
             throws StreamException {
-        ValueKind kind = ValueKinds.of(ValueType.of(store.type(record)));
-        int together = ValueKinds.togetherInPart(kind.type(), Encoding.of(store.encoding(record)));
+        ValueKind kind = DataTypes.KINDS.of(ValueType.of(store.type(record)));
+        int together = kind.togetherInPart(Encoding.of(store.encoding(record)));
         if (!Listpack.isValid(bytes, piece, length) || Listpack.count(bytes, piece) % together != 0) {
             throw StreamException.unreadable("a damaged part of a value");
         }

@@ -1,5 +1,6 @@
 package io.granary.node.slotmigration;
 
+import io.granary.modules.DataTypes;
 import io.granary.node.changes.Propagation;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
@@ -16,7 +17,6 @@ import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.CutNote;
 import io.granary.slots.tree.Trees;
 import io.granary.slots.types.PackedParts;
-import io.granary.slots.types.ValueKinds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.lang.foreign.MemorySegment;
@@ -141,7 +141,8 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         boolean string = store.type(record) == ValueType.STRING.code;
         byte part = string ? PackedRecords.BEGINNING : PackedRecords.part(store.kind(record));
         known.clear();
-        if (!string && ValueKinds.of(ValueType.of(store.type(record))).writeKnownForm(store.memory(), store.valueOffset(record), length, known)) {
+        if (!string && DataTypes.KINDS.of(ValueType.of(store.type(record)))
+                .writeKnownForm(store.memory(), store.valueOffset(record), length, known)) {
             records.add(database, store.slot(), part, expiryMs, use, store.memory(), store.keyOffset(record), store.keyLength(record),
                     known.segment(), 0, (int) known.length());
         } else {
@@ -259,7 +260,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         private CutNote value;
 
         LargeValues(Trees trees) {
-            parts = new PackedParts(trees);
+            parts = new PackedParts(DataTypes.KINDS, trees);
             new ListpackBuilder(empty).end();
         }
 
@@ -270,7 +271,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
             synchronized (SlotExportQueue.this) {
                 shown++;
             }
-            whole.begin(ValueKinds.of(ValueType.ofKind(next.kind())));
+            whole.begin(DataTypes.KINDS.of(ValueType.ofKind(next.kind())));
             send(kind(), value.expiryMs(), lastUse.number(value.accessClock()), empty);
         }
 

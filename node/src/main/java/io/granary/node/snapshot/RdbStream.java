@@ -1,8 +1,9 @@
 package io.granary.node.snapshot;
 
+import io.granary.modules.DataTypes;
 import io.granary.node.system.Version;
-import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.RdbOrigin;
+import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.SnapshotWriter;
 import io.granary.persistence.aof.CommandWriter;
 import io.granary.persistence.rdb.RdbWriter;
@@ -22,7 +23,6 @@ import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.CutNote;
 import io.granary.slots.types.PackedParts;
-import io.granary.slots.types.ValueKinds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
@@ -293,7 +293,7 @@ public final class RdbStream {
     /** Writes large values directly while they are read, without a copy. */
     private final class LargeValues implements LargeValueVisitor, AutoCloseable {
 
-        private final PackedParts parts = new PackedParts(services.keyspace().newTrees());
+        private final PackedParts parts = new PackedParts(DataTypes.KINDS, services.keyspace().newTrees());
         /** Set by {@link #begins}. */
         @SuppressWarnings("NullAway.Init")
         private CutNote value;
@@ -362,7 +362,7 @@ public final class RdbStream {
         if (form.level() == FeatureLevel.LATEST) {
             return;
         }
-        FeatureLevel needed = ValueKinds.of(ValueType.ofKind(kind)).since(Encoding.ofKind(kind));
+        FeatureLevel needed = DataTypes.KINDS.of(ValueType.ofKind(kind)).since(Encoding.ofKind(kind));
         if (!form.level().includes(needed)) {
             throw new TooNewValueException(
                     recordDatabase, memory.asSlice(key, keyLength).toArray(ValueLayout.JAVA_BYTE), needed);

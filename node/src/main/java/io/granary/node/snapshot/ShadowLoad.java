@@ -1,5 +1,6 @@
 package io.granary.node.snapshot;
 
+import io.granary.modules.DataTypes;
 import io.granary.persistence.rdb.LimitField;
 import io.granary.persistence.rdb.ModuleNote;
 import io.granary.persistence.rdb.RdbEntry;
@@ -16,7 +17,6 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.slots.types.ValueKinds;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.ReadableByteChannel;
@@ -163,7 +163,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
             }
             var value = entry.value().bytes().segment();
             long valueLength = entry.value().bytes().length();
-            int kind = ValueKinds.kindOf(entry.value().type(), entry.value().form(), value, 0, valueLength, limits);
+            int kind = DataTypes.KINDS.kindOf(entry.value().type(), entry.value().form(), value, 0, valueLength, limits);
             if (KeyBatch.fits(keyLength, valueLength)) {
                 batch.add(store, hash, key, keyLength, value, (int) valueLength, kind, accessClock(store, entry), entry.expiryMs());
                 if (batch.isFull()) {
@@ -185,7 +185,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
                 long valueLength, int kind, int accessClock, long expiryMs) throws RdbException {
             requireNew(store, key, keyOffset, keyLength, hash);
             try {
-                store.accessClock(ValueKinds.insert(
+                store.accessClock(DataTypes.KINDS.insert(
                         store, key, keyOffset, keyLength, hash, value, valueOffset, valueLength, kind, expiryMs), accessClock);
             } catch (CommandException _) {
                 throw new RdbException("a " + ValueType.ofKind(kind).text() + " is damaged", reader.position());

@@ -1,10 +1,10 @@
 package io.granary.node.snapshot;
 
+import io.granary.modules.DataTypes;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbValue;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.ValueKind;
-import io.granary.slots.types.ValueKinds;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.packed.Listpack;
@@ -30,11 +30,11 @@ public final class ValueIntake {
             RdbValue value, CollectionLimits limits, long expiryMs) throws IOException {
         if (!value.isInParts()) {
             NativeBytes bytes = value.bytes();
-            int kind = ValueKinds.kindOf(value.type(), value.form(), bytes.segment(), 0, bytes.length(), limits);
-            return ValueKinds.insert(
+            int kind = DataTypes.KINDS.kindOf(value.type(), value.form(), bytes.segment(), 0, bytes.length(), limits);
+            return DataTypes.KINDS.insert(
                     store, key, keyOffset, keyLength, hash, bytes.segment(), 0, bytes.length(), kind, expiryMs);
         }
-        ValueKind kind = ValueKinds.of(value.type());
+        ValueKind kind = DataTypes.KINDS.of(value.type());
         long record = insertEmpty(store, key, keyOffset, keyLength, hash, value, expiryMs);
         do {
             record = kind.add(store, record, hash, value.bytes().segment(), 0, limits);

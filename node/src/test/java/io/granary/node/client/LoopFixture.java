@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.modules.DataCommands;
 import io.granary.node.acl.AclLog;
 import io.granary.node.acl.Users;
 import io.granary.node.changes.UnitLog;
@@ -39,7 +40,6 @@ import io.granary.node.waiting.BlockedRequests;
 import io.granary.slots.Slot;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
-import io.granary.slots.commands.SlotCommands;
 import io.granary.slots.keyspace.KeyHash;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.memory.MemoryOptions;
@@ -113,7 +113,7 @@ final class LoopFixture implements AutoCloseable {
         registry = new ClientRegistry(new ClientLimits(configuration), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
         PauseBarrier barrier = new PauseBarrier(keyspace);
         BusyScripts busyScripts = new BusyScripts(condition, keyspace);
-        List<List<? extends Command<? super NodeCall>>> families = new ArrayList<>(SlotCommands.FAMILIES);
+        List<List<? extends Command<? super NodeCall>>> families = new ArrayList<>(DataCommands.FAMILIES);
         families.add(TransactionCommands.TABLE);
         families.add(new ConnectionCommands(new Authentication(users, () -> false), () -> false,
                 configuration.text("availability-zone")).table());

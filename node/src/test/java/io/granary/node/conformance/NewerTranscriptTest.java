@@ -29,7 +29,7 @@ class NewerTranscriptTest {
     private RedisServer clustered;
 
     static List<Transcript> ofStandalone() {
-        return Stream.of("/node-transcripts", "/transcripts", "/transcripts/redis-8")
+        return Stream.of("/node-transcripts", "/transcripts", "/transcripts/redis-8", "/module-transcripts")
                 .flatMap(folder -> Transcript.in(folder).stream()).toList();
     }
 

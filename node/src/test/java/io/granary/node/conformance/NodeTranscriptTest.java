@@ -25,7 +25,8 @@ class NodeTranscriptTest {
     private LiveServer clustered;
 
     static List<Transcript> ofStandalone() {
-        return Stream.concat(Transcript.in("/node-transcripts").stream(), Transcript.in("/transcripts").stream()).toList();
+        return Stream.of("/node-transcripts", "/transcripts", "/module-transcripts")
+                .flatMap(folder -> Transcript.in(folder).stream()).toList();
     }
 
     static List<Transcript> ofClustered() {

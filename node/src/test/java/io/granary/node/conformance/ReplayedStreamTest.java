@@ -3,6 +3,7 @@ package io.granary.node.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.modules.WithModules;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.CommandLine;
@@ -49,7 +50,7 @@ class ReplayedStreamTest {
         };
         try (TestNode node = TestNode.startExpiring(directives);
                 Connection operator = node.connect();
-                InProcess replica = new InProcess(clustered, 1)) {
+                InProcess replica = WithModules.server(clustered, 1)) {
             if (clustered) {
                 operator.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
                 await().until(() -> operator.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));

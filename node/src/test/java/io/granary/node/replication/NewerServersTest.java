@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.modules.DataCommands;
 import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.resp.CliText;
@@ -152,7 +153,7 @@ class NewerServersTest {
             Peer replica = granaryFollows ? granary : other;
             replica.follow(primary.port());
             replica.awaitLink();
-            SharedCommands commands = SharedCommands.with(other.connection(), Set.of());
+            SharedCommands commands = SharedCommands.with(DataCommands.FAMILIES, other.connection(), Set.of());
             for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
                 primary.ask("FLUSHALL");
                 List<String> requests = commands.requests(seed, REQUESTS);

@@ -2,12 +2,12 @@ package io.granary.node.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.modules.DataCommands;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.commands.SlotCommands;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class RouterSlotTest {
 
     private static final CommandTable<SlotCall> TABLE =
-            new CommandTable<>(SlotCommands.FAMILIES);
+            new CommandTable<>(DataCommands.FAMILIES);
 
     private final Router router = new Router();
 

@@ -2,6 +2,13 @@ package io.granary.node.slotmigration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.modules.DataTypes;
+import io.granary.modules.json.JsonKind;
+import io.granary.modules.json.JsonValue;
+import io.granary.modules.json.document.Document;
+import io.granary.modules.json.document.DocumentBuilder;
+import io.granary.modules.json.document.TextParser;
+import io.granary.modules.json.document.ValueCopy;
 import io.granary.node.changes.ImplicitDeletes;
 import io.granary.node.changes.Propagation;
 import io.granary.node.changes.UnreadLog;
@@ -15,12 +22,6 @@ import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.json.JsonKind;
-import io.granary.slots.json.JsonValue;
-import io.granary.slots.json.document.Document;
-import io.granary.slots.json.document.DocumentBuilder;
-import io.granary.slots.json.document.TextParser;
-import io.granary.slots.json.document.ValueCopy;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.KeyHash;
@@ -32,7 +33,6 @@ import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.slots.types.ValueKinds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.io.ByteArrayOutputStream;
@@ -204,7 +204,7 @@ class SlotExportQueueTest {
             MemorySegment key = nativeBytes(name);
             try (NativeBytes document = new NativeBytes()) {
                 TextParser.parse(nativeBytes(bytes(text)), 0, text.length(), new DocumentBuilder(document));
-                ValueKinds.insert(source.store(0, Slot.of(name)), key, 0, name.length, source.hash(key, 0, name.length),
+                DataTypes.KINDS.insert(source.store(0, Slot.of(name)), key, 0, name.length, source.hash(key, 0, name.length),
                         document.segment(), 0, document.length(), Encoding.RAW.kind(ValueType.JSON), -1);
             }
             assertThat(ValueCopy.hasShortNumbers(document(source, "document " + numbers), 0)).isEqualTo(numbers > 1);

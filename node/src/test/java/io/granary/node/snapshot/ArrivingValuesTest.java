@@ -2,15 +2,16 @@ package io.granary.node.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.modules.DataTypes;
+import io.granary.modules.WithModules;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.ValueKind;
-import io.granary.slots.types.PackedParts;
-import io.granary.slots.types.ValueKinds;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.transcript.InProcess;
+import io.granary.slots.types.PackedParts;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -28,7 +29,7 @@ class ArrivingValuesTest {
     private static final int ELEMENTS = 2_000;
     private static final byte[] KEY = {'k'};
 
-    private final InProcess source = new InProcess(false, 1_000_000);
+    private final InProcess source = WithModules.server(false, 1_000_000);
     private final Data target = new Data(false);
     private final Data loaded = new Data(false);
     private final Arena arena = Arena.ofConfined();
@@ -52,7 +53,7 @@ class ArrivingValuesTest {
     /** The parts in which a slot move sends the source's value. */
     private List<MemorySegment> parts() {
         List<MemorySegment> parts = new ArrayList<>();
-        try (PackedParts packed = new PackedParts(source.keyspace().newTrees())) {
+        try (PackedParts packed = new PackedParts(DataTypes.KINDS, source.keyspace().newTrees())) {
             packed.forEach(sourceStore(), sourceStore().find(KEY), part -> parts.add(bytes(part.toArray())));
         }
         return parts;
@@ -62,13 +63,13 @@ class ArrivingValuesTest {
     private List<Long> keysMeanwhile() throws IOException {
         long original = sourceStore().find(KEY);
         ValueType type = ValueType.of(sourceStore().type(original));
-        ValueKind kind = ValueKinds.of(type);
+        ValueKind kind = DataTypes.KINDS.of(type);
         MemorySegment key = bytes(KEY);
         MemorySegment empty = arena.allocate(Listpack.EMPTY_BYTES);
         Listpack.writeEmpty(empty, 0);
         SlotStore store = target.keyspace.store(0, 0);
         long hash = target.keyspace.hash(key, 0, KEY.length);
-        long record = ValueKinds.put(store, key, 0, KEY.length, hash, empty, 0, Listpack.EMPTY_BYTES,
+        long record = DataTypes.KINDS.put(store, key, 0, KEY.length, hash, empty, 0, Listpack.EMPTY_BYTES,
                 Encoding.of(sourceStore().encoding(original)).kind(type), Data.NO_EXPIRY);
         List<Long> keys = new ArrayList<>();
         keys.add(loaded.load(target.rdb()).keys());

@@ -6,6 +6,7 @@ import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.Transcript;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
@@ -20,7 +21,7 @@ class StandaloneTranscriptTest {
     private int port;
 
     static List<Transcript> transcripts() {
-        return Transcript.in("/transcripts");
+        return Stream.of("/transcripts", "/module-transcripts").flatMap(folder -> Transcript.in(folder).stream()).toList();
     }
 
     @BeforeAll

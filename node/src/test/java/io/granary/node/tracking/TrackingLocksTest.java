@@ -3,6 +3,7 @@ package io.granary.node.tracking;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.modules.DataCommands;
 import io.granary.node.acl.AclLog;
 import io.granary.node.acl.Users;
 import io.granary.node.client.ClientLimits;
@@ -13,7 +14,6 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandTable;
-import io.granary.slots.commands.SlotCommands;
 import io.granary.slots.keyspace.KeyHash;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
@@ -29,7 +29,7 @@ class TrackingLocksTest {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private static ClientRegistry registry(Configuration configuration, Keyspace keyspace) {
-        Users users = new Users(() -> new CommandTable<>(SlotCommands.FAMILIES), () -> false, new AclLog(() -> 128));
+        Users users = new Users(() -> new CommandTable<>(DataCommands.FAMILIES), () -> false, new AclLog(() -> 128));
         Faults faults = new Faults(NodeLog.silent(), Clock.SYSTEM, new Shutdown(), () -> { });
         return new ClientRegistry(new ClientLimits(configuration), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
     }

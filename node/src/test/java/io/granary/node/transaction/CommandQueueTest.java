@@ -2,12 +2,12 @@ package io.granary.node.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.modules.DataCommands;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.commands.SlotCommands;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class CommandQueueTest {
 
-    private final CommandTable<SlotCall> table = new CommandTable<>(SlotCommands.FAMILIES);
+    private final CommandTable<SlotCall> table = new CommandTable<>(DataCommands.FAMILIES);
     private final CommandQueue queue = new CommandQueue();
 
     @AfterEach

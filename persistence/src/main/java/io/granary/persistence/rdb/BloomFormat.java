@@ -2,7 +2,7 @@ package io.granary.persistence.rdb;
 
 import static io.granary.slots.memory.Layouts.LONG;
 
-import io.granary.slots.bloom.ChainHeader;
+import io.granary.modules.bloom.ChainHeader;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.Layouts;

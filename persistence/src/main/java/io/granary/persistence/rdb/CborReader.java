@@ -1,6 +1,6 @@
 package io.granary.persistence.rdb;
 
-import io.granary.slots.json.document.DocumentBuilder;
+import io.granary.modules.json.document.DocumentBuilder;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.granary.persistence.rdb;
 
+import io.granary.modules.json.JsonKind;
+import io.granary.modules.json.document.Document;
+import io.granary.modules.json.document.DocumentBuilder;
+import io.granary.modules.json.document.TextParser;
 import io.granary.slots.command.CommandException;
-import io.granary.slots.json.JsonKind;
-import io.granary.slots.json.document.Document;
-import io.granary.slots.json.document.DocumentBuilder;
-import io.granary.slots.json.document.TextParser;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;

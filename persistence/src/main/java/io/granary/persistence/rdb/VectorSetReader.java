@@ -3,13 +3,13 @@ package io.granary.persistence.rdb;
 import static io.granary.slots.memory.Layouts.BYTE;
 import static io.granary.slots.memory.Layouts.INT;
 
+import io.granary.modules.vector.graph.Element;
+import io.granary.modules.vector.graph.GraphHeader;
+import io.granary.modules.vector.graph.GraphIntake;
+import io.granary.modules.vector.graph.Projection;
+import io.granary.modules.vector.graph.Quantization;
 import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.slots.vector.graph.Element;
-import io.granary.slots.vector.graph.GraphHeader;
-import io.granary.slots.vector.graph.GraphIntake;
-import io.granary.slots.vector.graph.Projection;
-import io.granary.slots.vector.graph.Quantization;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;

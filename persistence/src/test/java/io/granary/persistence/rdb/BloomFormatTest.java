@@ -3,7 +3,7 @@ package io.granary.persistence.rdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.granary.slots.bloom.ChainHeader;
+import io.granary.modules.bloom.ChainHeader;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.Layouts;

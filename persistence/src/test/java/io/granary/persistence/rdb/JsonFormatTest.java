@@ -3,8 +3,8 @@ package io.granary.persistence.rdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.granary.slots.json.document.Document;
-import io.granary.slots.json.document.TextWriter;
+import io.granary.modules.json.document.Document;
+import io.granary.modules.json.document.TextWriter;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;

@@ -40,6 +40,11 @@ public final class ArrayKind implements ValueKind {
     }
 
     @Override
+    public int together(Encoding encoding) {
+        return 2;
+    }
+
+    @Override
     public FeatureLevel since(Encoding encoding) {
         return FeatureLevel.RELEASE_3;
     }

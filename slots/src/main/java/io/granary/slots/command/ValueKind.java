@@ -3,6 +3,7 @@ package io.granary.slots.command;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.Trees;
@@ -30,6 +31,21 @@ public interface ValueKind {
      */
     default Encoding encodingOf(Encoding form, MemorySegment bytes, long offset, long length, CollectionLimits limits) {
         return Encoding.RAW;
+    }
+
+    /** Whether bytes from a peer are a packed value of this type, in which no length or offset points outside of the value. */
+    default boolean isValid(Encoding encoding, MemorySegment bytes, long offset, long length) {
+        return Listpack.isValid(bytes, offset, length) && Listpack.count(bytes, offset) % together(encoding) == 0;
+    }
+
+    /** The number of listpack elements for each element of a packed collection: its value, score or expiry follows it. */
+    default int together(Encoding encoding) {
+        return 1;
+    }
+
+    /** As {@link #together}, for the parts of a large value. */
+    default int togetherInPart(Encoding encoding) {
+        return together(encoding);
     }
 
     /** The number of elements. A value without elements counts as one. */

@@ -7,8 +7,6 @@ import io.granary.slots.bitmap.BitCommands;
 import io.granary.slots.bitmap.BitfieldCommands;
 import io.granary.slots.bitmap.BitopCommand;
 import io.granary.slots.bitmap.CompressedBitmapCommands;
-import io.granary.slots.bloom.BloomCommands;
-import io.granary.slots.bloom.BloomTransferCommands;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.geo.GeoCommands;
@@ -19,15 +17,8 @@ import io.granary.slots.hash.HashCommands;
 import io.granary.slots.hash.HashNumberCommands;
 import io.granary.slots.hash.HashRandomCommands;
 import io.granary.slots.hash.ReplacementHash;
-import io.granary.slots.hash.SuggestionCommands;
 import io.granary.slots.hyperloglog.HyperLogLogCommands;
 import io.granary.slots.hyperloglog.HyperLogLogDebugCommands;
-import io.granary.slots.json.JsonArrayCommands;
-import io.granary.slots.json.JsonCommands;
-import io.granary.slots.json.JsonNumberCommands;
-import io.granary.slots.json.JsonObjectCommands;
-import io.granary.slots.json.JsonReadCommands;
-import io.granary.slots.json.JsonScalarCommands;
 import io.granary.slots.keys.BlessCommands;
 import io.granary.slots.keys.ExpiryCommands;
 import io.granary.slots.keys.KeyCommands;
@@ -41,17 +32,6 @@ import io.granary.slots.list.ListElementCommands;
 import io.granary.slots.list.MoveManyCommands;
 import io.granary.slots.pathhash.PathCommands;
 import io.granary.slots.pathhash.PathHashCommands;
-import io.granary.slots.search.AggregateCommands;
-import io.granary.slots.search.ConfigCommands;
-import io.granary.slots.search.DictionaryCommands;
-import io.granary.slots.search.ExplainCommands;
-import io.granary.slots.search.HybridCommand;
-import io.granary.slots.search.IndexCommands;
-import io.granary.slots.search.InfoCommand;
-import io.granary.slots.search.ProfileCommand;
-import io.granary.slots.search.SearchCommand;
-import io.granary.slots.search.SpellCheckCommand;
-import io.granary.slots.search.SynonymCommands;
 import io.granary.slots.set.SetAlgebraCommands;
 import io.granary.slots.set.SetCommands;
 import io.granary.slots.set.SetExpiryCommands;
@@ -82,14 +62,9 @@ import io.granary.slots.string.LcsCommand;
 import io.granary.slots.string.MsetexCommand;
 import io.granary.slots.string.StringCommands;
 import io.granary.slots.string.StringRangeCommands;
-import io.granary.slots.vector.LoadChunkCommand;
-import io.granary.slots.vector.SimilarityCommand;
-import io.granary.slots.vector.VectorCommands;
-import io.granary.slots.vector.VectorNameCommands;
-import io.granary.slots.vector.VectorReadCommands;
 import java.util.List;
 
-/** All families of data commands. The command table of a node consists of these, and of the commands that concern the node itself. */
+/** The families of commands on the core types of values. The command table of a node also has those of the modules, and its own. */
 public final class SlotCommands {
 
     public static final List<List<Command<SlotCall>>> FAMILIES = List.of(
@@ -148,36 +123,11 @@ public final class SlotCommands {
             ReleaseCommand.TABLE,
             ProducerCommands.TABLE,
             StreamInfoCommands.TABLE,
-            JsonCommands.TABLE,
-            JsonReadCommands.TABLE,
-            JsonNumberCommands.TABLE,
-            JsonScalarCommands.TABLE,
-            JsonArrayCommands.TABLE,
-            JsonObjectCommands.TABLE,
-            BloomCommands.TABLE,
-            BloomTransferCommands.TABLE,
             ArrayCommands.TABLE,
             ArrayRangeCommands.TABLE,
             RingCommands.TABLE,
-            VectorCommands.TABLE,
-            VectorReadCommands.TABLE,
-            VectorNameCommands.TABLE,
-            SimilarityCommand.TABLE,
-            LoadChunkCommand.TABLE,
             PathHashCommands.TABLE,
-            PathCommands.TABLE,
-            IndexCommands.TABLE,
-            InfoCommand.TABLE,
-            ConfigCommands.TABLE,
-            SearchCommand.TABLE,
-            ProfileCommand.TABLE,
-            DictionaryCommands.TABLE,
-            SynonymCommands.TABLE,
-            SpellCheckCommand.TABLE,
-            HybridCommand.TABLE,
-            SuggestionCommands.TABLE,
-            ExplainCommands.TABLE,
-            AggregateCommands.TABLE);
+            PathCommands.TABLE);
 
     private SlotCommands() {}
 }

@@ -8,7 +8,7 @@ import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /** Iterates over the fields of a hash. The hash must not change meanwhile. */
-final class HashCursor {
+public final class HashCursor {
 
     private final PackedElement field = new PackedElement();
     private final PackedElement value = new PackedElement();
@@ -38,7 +38,7 @@ final class HashCursor {
     }
 
     /** Moves to the next field. The first call moves to the first field. Returns false after the last field. */
-    boolean next() {
+    public boolean next() {
         if (tree != null) {
             boolean more = tree.next();
             if (more) {
@@ -68,16 +68,16 @@ final class HashCursor {
     }
 
     /** The present field. It is valid until {@link #next}, like its value and its expiry. */
-    PackedElement field() {
+    public PackedElement field() {
         return field;
     }
 
-    PackedElement value() {
+    public PackedElement value() {
         return value;
     }
 
     /** The expiry as unix time in milliseconds, or {@link HashValue#NO_EXPIRY}. */
-    long expiryMs() {
+    public long expiryMs() {
         return expiryMs;
     }
 }

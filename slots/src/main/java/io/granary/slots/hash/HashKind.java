@@ -29,6 +29,17 @@ public final class HashKind implements ValueKind {
     }
 
     @Override
+    public int together(Encoding encoding) {
+        return encoding.hasExpiries() ? 3 : 2;
+    }
+
+    /** Every field has an expiry there. */
+    @Override
+    public int togetherInPart(Encoding encoding) {
+        return together(Encoding.LISTPACK_EXPIRING);
+    }
+
+    @Override
     public Encoding encodingOf(Encoding form, MemorySegment bytes, long offset, long length, CollectionLimits limits) {
         boolean expiring = form.hasExpiries();
         boolean small = Listpack.count(bytes, offset) / (expiring ? STEP : 2) <= limits.hashEntries()

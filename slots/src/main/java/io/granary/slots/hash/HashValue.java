@@ -36,12 +36,12 @@ public final class HashValue extends FieldCollection implements ExpiringMembers 
     }
 
     /** The hash of a key for a command that only reads it, or null if the key does not exist. */
-    static @Nullable HashValue toRead(SlotCall call, int keyArg) {
+    public static @Nullable HashValue toRead(SlotCall call, int keyArg) {
         return of(call, keyArg, call.lookupRead(keyArg));
     }
 
     /** The hash of a key for a command that changes it, or null if the key does not exist. */
-    static @Nullable HashValue toWrite(SlotCall call, int keyArg) {
+    public static @Nullable HashValue toWrite(SlotCall call, int keyArg) {
         return of(call, keyArg, call.lookupWrite(keyArg));
     }
 
@@ -53,7 +53,7 @@ public final class HashValue extends FieldCollection implements ExpiringMembers 
      * The hash of a key for a command that changes it. If the key does not exist, an empty hash is created, to which the caller
      * must add a field at once.
      */
-    static HashValue toWriteOrCreate(SlotCall call, int keyArg) {
+    public static HashValue toWriteOrCreate(SlotCall call, int keyArg) {
         HashValue present = toWrite(call, keyArg);
         if (present != null) {
             return present;
@@ -74,7 +74,7 @@ public final class HashValue extends FieldCollection implements ExpiringMembers 
     }
 
     /** Iterates over the fields. The hash must not change meanwhile. */
-    HashCursor cursor() {
+    public HashCursor cursor() {
         return isLarge()
                 ? new HashCursor(open(store.newTrees().fields()))
                 : new HashCursor(memory, Listpack.first(start()), step());
@@ -175,7 +175,7 @@ public final class HashValue extends FieldCollection implements ExpiringMembers 
      * Chooses the encoding before a command adds fields. The parameters are the number of fields in the command, new or not,
      * and the length of its longest string.
      */
-    void expect(long fields, long longestBytes, CollectionLimits limits) {
+    public void expect(long fields, long longestBytes, CollectionLimits limits) {
         if (fields > limits.hashEntries() || longestBytes > limits.hashValueBytes()) {
             callHashtable();
         }

@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
  * Hides expired fields from clients. A command that accesses an expired field removes it, if this node may do so, and
  * replicates an HDEL.
  */
-final class LiveFields {
+public final class LiveFields {
 
     private LiveFields() {}
 
     /** Finds the field in argument {@code arg}. An expired field is removed and not found. The hash may be empty afterwards. */
-    static boolean find(SlotCall call, HashValue hash, int arg) {
+    public static boolean find(SlotCall call, HashValue hash, int arg) {
         return find(call, hash, arg, "hexpired");
     }
 
@@ -21,7 +21,7 @@ final class LiveFields {
      * As {@link #find(SlotCall, HashValue, int)}, for a command that sets the field. It removes an expired field also while none may
      * expire. Replicas would otherwise find the old value.
      */
-    static boolean findToSet(SlotCall call, HashValue hash, int arg) {
+    public static boolean findToSet(SlotCall call, HashValue hash, int arg) {
         return find(call, hash, arg, "hexpired", true);
     }
 

@@ -3,11 +3,12 @@ package io.granary.slots.keys;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.types.ValueKinds;
 import io.granary.slots.keyspace.Encoding;
+import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.list.ListCursor;
+import io.granary.slots.list.ListKind;
 import io.granary.slots.list.ListValue;
 import io.granary.slots.packed.DoubleParser;
 import io.granary.slots.packed.ListpackBuilder;
@@ -249,11 +250,14 @@ final class SortQuery implements AutoCloseable {
             builder.end();
             long previous = call.lookupWrite(storeArg);
             if (builder.count() > 0) {
-                int kind = ValueKinds.kindOf(
-                        ValueType.LIST, Encoding.LISTPACK, list.segment(), 0, list.length(), call.settings().limits());
+                ListKind lists = new ListKind();
+                int kind = lists.encodingOf(Encoding.LISTPACK, list.segment(), 0, list.length(), call.settings().limits())
+                        .kind(ValueType.LIST);
                 long record = call.put(
                         keys, storeArg, previous, list.segment(), 0, list.length(), kind, SlotCall.NO_EXPIRY);
-                ValueKinds.grow(keys, record, call.hash(storeArg));
+                if (list.length() > PackedValue.BYTES_MAX) {
+                    lists.grow(keys, record, call.hash(storeArg));
+                }
                 call.changedMany(builder.count());
                 call.alsoChanged(keys, storeArg, "sortstore");
             } else if (previous != SlotStore.NONE) {

@@ -10,6 +10,7 @@ import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.members.ExpiringMembers;
+import io.granary.slots.packed.IntegerSet;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.PackedElement;
@@ -29,6 +30,17 @@ public final class SetKind implements ValueKind {
     @Override
     public ValueType type() {
         return ValueType.SET;
+    }
+
+    @Override
+    public boolean isValid(Encoding encoding, MemorySegment bytes, long offset, long length) {
+        return encoding == Encoding.INTSET
+                ? IntegerSet.isValid(bytes, offset, length) : ValueKind.super.isValid(encoding, bytes, offset, length);
+    }
+
+    @Override
+    public int together(Encoding encoding) {
+        return encoding.hasExpiries() ? 2 : 1;
     }
 
     @Override

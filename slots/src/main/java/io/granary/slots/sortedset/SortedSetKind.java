@@ -33,6 +33,11 @@ public final class SortedSetKind implements ValueKind {
     }
 
     @Override
+    public int together(Encoding encoding) {
+        return 2;
+    }
+
+    @Override
     public long size(SlotStore store, long record) {
         return new SortedSetValue(store, record, 0, store.newTrees()).size();
     }

@@ -48,6 +48,7 @@ public final class ExpiredElements {
         }
     }
 
+    private final ValueKinds kinds;
     private final Keyspace keyspace;
     private final BooleanSupplier allowed;
     private final Log log;
@@ -70,7 +71,8 @@ public final class ExpiredElements {
     /**
      * @param allowed is called with a slot's lock held, and returns false while no element of the slot may be removed
      */
-    public ExpiredElements(Keyspace keyspace, BooleanSupplier allowed, Log log) {
+    public ExpiredElements(ValueKinds kinds, Keyspace keyspace, BooleanSupplier allowed, Log log) {
+        this.kinds = kinds;
         this.keyspace = keyspace;
         this.allowed = allowed;
         this.log = log;
@@ -140,7 +142,7 @@ public final class ExpiredElements {
     private void removeEarliest(SlotStore store, long nowMs) {
         List<ExpiringValue> due = new ArrayList<>();
         store.fieldDeadlines().takeEarliest(record -> {
-            ExpiringValue value = ValueKinds.of(ValueType.of(store.type(record))).expiring(store, record, trees);
+            ExpiringValue value = kinds.of(ValueType.of(store.type(record))).expiring(store, record, trees);
             if (value.mayHaveExpired(nowMs)) {
                 due.add(value);
             } else {

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PackedParts implements AutoCloseable {
 
+    private final ValueKinds kinds;
     private final Trees trees;
     private final NativeBytes part = new NativeBytes();
 
@@ -28,7 +29,8 @@ public final class PackedParts implements AutoCloseable {
 
     private PartSource rest = PartSource.NONE;
 
-    public PackedParts(Trees trees) {
+    public PackedParts(ValueKinds kinds, Trees trees) {
+        this.kinds = kinds;
         this.trees = trees;
     }
 
@@ -40,14 +42,14 @@ public final class PackedParts implements AutoCloseable {
         type = ValueType.ofKind(note.kind());
         value = note.head();
         trees.open(note);
-        rest = ValueKinds.of(type).rest(trees);
+        rest = kinds.of(type).rest(trees);
     }
 
     /** Packs a leaf as a listpack that begins at offset 0. The result is valid until the next call. */
     public NativeBytes leaf(long leaf) {
         part.clear();
         ListpackBuilder builder = new ListpackBuilder(part);
-        ValueKinds.of(type).pack(trees, value, leaf, builder);
+        kinds.of(type).pack(trees, value, leaf, builder);
         builder.end();
         return part;
     }
@@ -70,7 +72,7 @@ public final class PackedParts implements AutoCloseable {
             value = of;
             visitor.accept(leaf(leaf));
         });
-        rest = ValueKinds.of(type).rest(trees);
+        rest = kinds.of(type).rest(trees);
         for (NativeBytes more = rest(); more != null; more = rest()) {
             visitor.accept(more);
         }

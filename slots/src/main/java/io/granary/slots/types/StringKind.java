@@ -18,6 +18,11 @@ final class StringKind implements ValueKind {
     }
 
     @Override
+    public boolean isValid(Encoding encoding, MemorySegment bytes, long offset, long length) {
+        return true;
+    }
+
+    @Override
     public Encoding encodingOf(Encoding form, MemorySegment bytes, long offset, long length, CollectionLimits limits) {
         return Encoding.of(SlotCall.encodingOf(bytes, offset, length));
     }

@@ -24,6 +24,7 @@ import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.types.ValueKinds;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -45,8 +46,14 @@ public final class InProcess implements Conversation {
     private static final long MEMORY_BYTES = 4L << 30;
     private static final long SECRET = 0x5EED;
 
+    private static final Tables CORE = new Tables(new CommandTable<>(SlotCommands.FAMILIES), new ValueKinds(List.of()));
+
+    /** The commands and the types of values that a server knows. */
+    public record Tables(CommandTable<SlotCall> commands, ValueKinds kinds) {}
+
     private final NativeMemory memory;
-    private final CommandTable<SlotCall> table = new CommandTable<>(SlotCommands.FAMILIES);
+    private final CommandTable<SlotCall> table;
+    private final ValueKinds kinds;
     private final Request request = new Request();
     private final ReplyBuffer buffer = new ReplyBuffer(UnpooledByteBufAllocator.DEFAULT);
     private final ReplyWriter reply = new ReplyWriter(buffer);
@@ -62,29 +69,48 @@ public final class InProcess implements Conversation {
     private int streamDatabase;
     private final FrameDecoder stream = new FrameDecoder();
 
-    /** A server with 16 databases, or in cluster mode with one, that owns every slot. */
+    /** A server without modules. It has 16 databases, or in cluster mode one, and owns every slot. */
     public InProcess(boolean clustered, long nowMs) {
-        this(clustered, clustered ? 1 : 16, 0, nowMs, MemoryOptions.TEST);
+        this(CORE, clustered, nowMs);
     }
 
-    private InProcess(boolean clustered, int databases, int database, long nowMs, MemoryOptions options) {
+    /** As above, with other tables. */
+    public InProcess(Tables tables, boolean clustered, long nowMs) {
+        this(tables, clustered, clustered ? 1 : 16, 0, nowMs, MemoryOptions.TEST);
+    }
+
+    private InProcess(Tables tables, boolean clustered, int databases, int database, long nowMs, MemoryOptions options) {
+        table = tables.commands();
+        kinds = tables.kinds();
         memory = NativeMemory.reserve(MEMORY_BYTES, options);
         keyspace = new Keyspace(memory, new KeyHash(SECRET, ~SECRET), databases, clustered, clustered ? 16 : 1);
         call = new RecordedCall();
-        refusals = new RefusalCheck(call);
+        refusals = new RefusalCheck(call, kinds);
         this.database = database;
         this.nowMs = nowMs;
     }
 
     /** The standalone server inside a cluster. */
     public static InProcess standaloneInCluster(long nowMs) {
+        return standaloneInCluster(CORE, nowMs);
+    }
+
+    public static InProcess standaloneInCluster(Tables tables, long nowMs) {
         return new InProcess(
-                true, StandaloneDatabases.FIRST + StandaloneDatabases.COUNT, StandaloneDatabases.FIRST, nowMs, MemoryOptions.TEST);
+                tables, true, StandaloneDatabases.FIRST + StandaloneDatabases.COUNT, StandaloneDatabases.FIRST, nowMs, MemoryOptions.TEST);
     }
 
     /** A server without cluster mode whose memory is that of a node, for measurements. */
     public static InProcess measured() {
-        return new InProcess(false, 16, 0, 0, MemoryOptions.DEFAULT);
+        return measured(CORE);
+    }
+
+    public static InProcess measured(Tables tables) {
+        return new InProcess(tables, false, 16, 0, 0, MemoryOptions.DEFAULT);
+    }
+
+    public ValueKinds kinds() {
+        return kinds;
     }
 
     public Keyspace keyspace() {
@@ -120,7 +146,8 @@ public final class InProcess implements Conversation {
         SlotStore store = keyspace.store(ofDatabase, 0);
         long cursor = 0;
         do {
-            cursor = store.table().scan(cursor, Integer.MAX_VALUE, record -> digests.put(key(store, record), ValueSum.of(store, record)));
+            cursor = store.table().scan(cursor, Integer.MAX_VALUE,
+                    record -> digests.put(key(store, record), ValueSum.of(kinds, store, record)));
         } while (cursor != 0);
         return digests;
     }

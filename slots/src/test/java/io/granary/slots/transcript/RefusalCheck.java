@@ -6,6 +6,7 @@ import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.types.ValueKinds;
 
 /**
  * Fails if a command has changed data and is then refused. Such a change would not get into the log: replicas would never have it, and
@@ -20,10 +21,12 @@ final class RefusalCheck {
     private static final long VALUE_BYTES_MAX = 64 * 1024;
 
     private final SlotCall call;
+    private final ValueKinds kinds;
     private Command<SlotCall> command;
     private long before;
 
-    RefusalCheck(SlotCall call) {
+    RefusalCheck(SlotCall call, ValueKinds kinds) {
+        this.kinds = kinds;
         this.call = call;
     }
 
@@ -60,6 +63,6 @@ final class RefusalCheck {
         if (record == SlotStore.NONE || call.hasExpired(store, record) || store.memoryUsage(record) > VALUE_BYTES_MAX) {
             return 0;
         }
-        return ValueSum.of(store, record);
+        return ValueSum.of(kinds, store, record);
     }
 }

@@ -4,7 +4,6 @@ import io.granary.resp.Frame;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.commands.SlotCommands;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -39,8 +38,8 @@ public final class SharedCommands {
     }
 
     /** @param skipped commands that the test does not want, in capital letters */
-    public static SharedCommands with(Connection other, Set<String> skipped) {
-        return new SharedCommands(SlotCommands.FAMILIES.stream().flatMap(List::stream)
+    public static SharedCommands with(List<List<Command<SlotCall>>> families, Connection other, Set<String> skipped) {
+        return new SharedCommands(families.stream().flatMap(List::stream)
                 .filter(command -> !command.is(CommandFlag.BLOCKING) && !BRIEF.contains(name(command)) && !skipped.contains(name(command)))
                 .filter(command -> isKnown(other, command.fullName())).toList(),
                 QUESTIONS.stream().filter(question -> isKnown(other, question.split(" ")[0])).toList());

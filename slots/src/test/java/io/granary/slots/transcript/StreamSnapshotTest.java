@@ -95,8 +95,9 @@ class StreamSnapshotTest {
     @Test
     void aSnapshotShowsStreamsAsTheyWereAtTheCut() {
         for (long seed = 1; seed <= SEEDS; seed++) {
-            try (InProcess server = new InProcess(false, 1_000_000); PackedParts now = new PackedParts(server.keyspace().newTrees());
-                    PackedParts atTheCut = new PackedParts(server.keyspace().newTrees())) {
+            try (InProcess server = new InProcess(false, 1_000_000);
+                    PackedParts now = new PackedParts(server.kinds(), server.keyspace().newTrees());
+                    PackedParts atTheCut = new PackedParts(server.kinds(), server.keyspace().newTrees())) {
                 server.configure("stream-node-max-entries", "4");
                 Random random = new Random(seed);
                 for (int i = 0; i < SNAPSHOTS; i++) {

@@ -16,9 +16,9 @@ final class ValueSum implements ValueDigest {
 
     private ValueSum() {}
 
-    static long of(SlotStore store, long record) {
+    static long of(ValueKinds kinds, SlotStore store, long record) {
         ValueSum sum = new ValueSum();
-        ValueKinds.of(ValueType.of(store.type(record))).digest(store, record, sum);
+        kinds.of(ValueType.of(store.type(record))).digest(store, record, sum);
         return 31 * (31 * sum.total + store.type(record)) + store.expiry(record);
     }
 

@@ -51,7 +51,7 @@ class ExpiredElementsTest {
     }
 
     private static ExpiredElements fieldsOf(InProcess server) {
-        return new ExpiredElements(server.keyspace(), () -> true, NO_LOG);
+        return new ExpiredElements(server.kinds(), server.keyspace(), () -> true, NO_LOG);
     }
 
     @ParameterizedTest
@@ -242,7 +242,7 @@ class ExpiredElementsTest {
         List<String> requests = new ArrayList<>();
         boolean[] allowed = {false};
         try (InProcess server = new InProcess(false, nowMs)) {
-            ExpiredElements fields = new ExpiredElements(server.keyspace(), () -> allowed[0], new ExpiredElements.Log() {
+            ExpiredElements fields = new ExpiredElements(server.kinds(), server.keyspace(), () -> allowed[0], new ExpiredElements.Log() {
                 @Override
                 public boolean active() {
                     return true;

@@ -1,8 +1,8 @@
 package io.granary.tools.importing;
 
+import io.granary.modules.search.index.Catalog;
 import io.granary.resp.Frame;
 import io.granary.slots.keyspace.ReservedKeys;
-import io.granary.slots.search.index.Catalog;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Reason;

@@ -1,5 +1,10 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.SynonymCommands;
+import io.granary.modules.search.index.Index;
+import io.granary.modules.search.schema.Definition;
+import io.granary.modules.search.schema.Words;
+import io.granary.modules.search.text.Synonyms;
 import io.granary.node.dispatch.ClusterIndexes.KeyRights;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.resp.ReplyWriter;
@@ -7,11 +12,6 @@ import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
-import io.granary.slots.search.SynonymCommands;
-import io.granary.slots.search.index.Index;
-import io.granary.slots.search.schema.Definition;
-import io.granary.slots.search.schema.Words;
-import io.granary.slots.search.text.Synonyms;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

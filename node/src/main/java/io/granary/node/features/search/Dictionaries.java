@@ -1,10 +1,10 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.schema.Definition;
+import io.granary.modules.search.schema.Words;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
-import io.granary.slots.search.schema.Definition;
-import io.granary.slots.search.schema.Words;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

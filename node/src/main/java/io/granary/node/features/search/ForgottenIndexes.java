@@ -1,15 +1,15 @@
 package io.granary.node.features.search;
 
 import io.granary.gossip.ClusterView;
+import io.granary.modules.search.ClusterStatistics;
+import io.granary.modules.search.NodeSearch;
+import io.granary.modules.search.rows.RowMemory;
+import io.granary.modules.search.schema.Definition;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.HeapShare;
-import io.granary.slots.search.ClusterStatistics;
-import io.granary.slots.search.NodeSearch;
-import io.granary.slots.search.rows.RowMemory;
-import io.granary.slots.search.schema.Definition;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;

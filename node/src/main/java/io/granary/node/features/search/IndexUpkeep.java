@@ -1,5 +1,6 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.index.Indexes;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.node.network.EventLoops;
@@ -8,7 +9,6 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.memory.MemoryExhaustedException;
-import io.granary.slots.search.index.Indexes;
 import java.util.concurrent.TimeUnit;
 
 /**

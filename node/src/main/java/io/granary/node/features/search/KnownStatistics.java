@@ -1,7 +1,7 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.ClusterStatistics;
 import io.granary.node.system.Clock;
-import io.granary.slots.search.ClusterStatistics;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;

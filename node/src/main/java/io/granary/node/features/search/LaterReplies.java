@@ -1,5 +1,6 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.rows.RowMemory;
 import io.granary.node.client.BlockedClient;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.Suspension;
@@ -10,7 +11,6 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.memory.MemoryExhaustedException;
-import io.granary.slots.search.rows.RowMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.CompositeByteBuf;

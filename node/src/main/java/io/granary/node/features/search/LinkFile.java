@@ -1,5 +1,7 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.index.Indexes;
+import io.granary.modules.search.vector.SavedLinks;
 import io.granary.node.config.Configuration;
 import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
@@ -9,8 +11,6 @@ import io.granary.persistence.disk.DiskReason;
 import io.granary.persistence.disk.Replacement;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.slots.search.index.Indexes;
-import io.granary.slots.search.vector.SavedLinks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;

@@ -1,6 +1,12 @@
 package io.granary.node.features.search;
 
 import io.granary.gossip.ClusterView;
+import io.granary.modules.search.NodeSearch;
+import io.granary.modules.search.index.Catalog;
+import io.granary.modules.search.index.LinkWriter;
+import io.granary.modules.search.index.NodeIndexes;
+import io.granary.modules.search.schema.Definition;
+import io.granary.modules.search.text.Synonyms;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
@@ -16,12 +22,6 @@ import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.slots.search.NodeSearch;
-import io.granary.slots.search.index.Catalog;
-import io.granary.slots.search.index.LinkWriter;
-import io.granary.slots.search.index.NodeIndexes;
-import io.granary.slots.search.schema.Definition;
-import io.granary.slots.search.text.Synonyms;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;

@@ -6,6 +6,7 @@ import static io.granary.slots.command.CommandFlag.NO_MULTI;
 import static io.granary.slots.command.CommandFlag.READONLY;
 
 import io.granary.gossip.ClusterView;
+import io.granary.modules.search.MergedAggregations;
 import io.granary.node.client.BlockedClient;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
@@ -21,7 +22,6 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Group;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.search.MergedAggregations;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.List;
 import java.util.Objects;

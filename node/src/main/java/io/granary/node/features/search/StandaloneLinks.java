@@ -1,11 +1,11 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.index.Indexes;
+import io.granary.modules.search.index.LinkWriter;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.slots.search.index.Indexes;
-import io.granary.slots.search.index.LinkWriter;
 import org.jspecify.annotations.Nullable;
 
 /** The links of all databases whose keys lie in one slot. */

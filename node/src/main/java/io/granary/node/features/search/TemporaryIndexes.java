@@ -1,12 +1,12 @@
 package io.granary.node.features.search;
 
+import io.granary.modules.search.index.Indexes;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.system.Clock;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
-import io.granary.slots.search.index.Indexes;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,6 @@
 package io.granary.node.replication.replicas;
 
+import io.granary.modules.DataTypes;
 import io.granary.node.log.NodeLog;
 import io.granary.node.replication.LogFeatures;
 import io.granary.node.replication.LogFeatures.Reader;
@@ -7,7 +8,6 @@ import io.granary.node.snapshot.TooNewValueException;
 import io.granary.slots.Slot;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.FeatureLevel;
-import io.granary.slots.types.ValueKinds;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
@@ -97,7 +97,7 @@ final class ReplicaLevels {
     }
 
     private static FeatureLevel level(int type, int encoding) {
-        return ValueKinds.of(ValueType.of(type)).since(Encoding.of(encoding));
+        return DataTypes.KINDS.of(ValueType.of(type)).since(Encoding.of(encoding));
     }
 
     private static String shown(byte[] key) {

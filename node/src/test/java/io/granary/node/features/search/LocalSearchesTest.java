@@ -2,6 +2,8 @@ package io.granary.node.features.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.modules.WithModules;
+import io.granary.modules.search.ClusterStatistics;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.InternalRequests;
@@ -16,7 +18,6 @@ import io.granary.slots.keyspace.KeyHash;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
-import io.granary.slots.search.ClusterStatistics;
 import io.granary.slots.transcript.InProcess;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.charset.StandardCharsets;
@@ -79,7 +80,7 @@ class LocalSearchesTest {
     /** An index of millions of keys takes minutes. Meanwhile clients look at its progress, and create the next index. */
     @Test
     void onlySearchesWaitForANewIndex() {
-        try (InProcess server = new InProcess(true, 1_000_000); LocalSearches searches = searches(server.keyspace(), Clock.SYSTEM)) {
+        try (InProcess server = WithModules.server(true, 1_000_000); LocalSearches searches = searches(server.keyspace(), Clock.SYSTEM)) {
             for (int i = 0; i < 200_000; i++) {
                 server.ask("HSET book:" + i + " title \"the old stone bridge " + i + "\"");
             }
@@ -95,7 +96,7 @@ class LocalSearchesTest {
     /** The thread of the caller may be an event loop, which must not index thousands of keys at once. */
     @Test
     void aSearchBehindManyChangesRunsOnTheThreadForSearches() {
-        try (InProcess server = new InProcess(true, 1_000_000); LocalSearches searches = searches(server.keyspace(), STANDING)) {
+        try (InProcess server = WithModules.server(true, 1_000_000); LocalSearches searches = searches(server.keyspace(), STANDING)) {
             searches.define(indexes("books"));
             assertThat(search(searches)).isEqualTo("search");
             String caller = Thread.currentThread().getName();

@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import io.granary.modules.DataCommands;
 import io.granary.node.commands.DumpCommands;
 import io.granary.node.commands.ValuePayload;
 import io.granary.node.config.BooleanSetting;
@@ -15,7 +16,6 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.ExpiredKeys;
 import io.granary.slots.command.SlotCall;
-import io.granary.slots.commands.SlotCommands;
 import io.granary.slots.keyspace.KeyHash;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
@@ -61,7 +61,7 @@ final class Scratch implements AutoCloseable {
 
     Scratch(BooleanSetting compression, ByteBufAllocator allocator, SplittableRandom random) {
         keyspace = new Keyspace(memory, new KeyHash(random.nextLong(), random.nextLong()), DATABASES, false, 1);
-        List<List<? extends Command<? super SlotCall>>> families = new ArrayList<>(SlotCommands.FAMILIES);
+        List<List<? extends Command<? super SlotCall>>> families = new ArrayList<>(DataCommands.FAMILIES);
         families.add(new DumpCommands(compression).table());
         table = new CommandTable<>(families);
         replies = new ReplyBuffer(allocator);

@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import io.granary.modules.DataTypes;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;
@@ -10,7 +11,6 @@ import io.granary.slots.SlotSet;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.slots.types.ValueKinds;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -116,7 +116,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
         value.gather();
         NativeBytes content = value.bytes();
         // the form does not tell everything, for example not whether a member of a sorted set expires
-        Encoding encoding = Encoding.ofKind(ValueKinds.kindOf(
+        Encoding encoding = Encoding.ofKind(DataTypes.KINDS.kindOf(
                 value.type(), value.form(), content.segment(), 0, content.length(), CollectionLimits.NONE));
         return DumpPayload.of(value.type(), encoding, content.segment(), 0, content.length(), false, arena);
     }

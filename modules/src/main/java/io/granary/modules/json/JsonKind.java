@@ -1,0 +1,148 @@
+package io.granary.modules.json;
+
+import io.granary.modules.json.document.Document;
+import io.granary.modules.json.document.FormCheck;
+import io.granary.modules.json.document.TextWriter;
+import io.granary.modules.json.document.ValueCopy;
+import io.granary.slots.command.ByteValue;
+import io.granary.slots.command.CollectionLimits;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Effects;
+import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.ValueDigest;
+import io.granary.slots.command.ValueKind;
+import io.granary.slots.keyspace.Encoding;
+import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.Layouts;
+import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.ListpackBuilder;
+import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.tree.ByteTree;
+import io.granary.slots.tree.Trees;
+import io.granary.slots.tree.ValueHead;
+import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The JSON type, as the rest of the server uses it. A part of a large document is a listpack with one element: some bytes of the
+ * document. Only all parts together are a document.
+ */
+public final class JsonKind implements ValueKind {
+
+    private static final MemorySegment NULL = Layouts.nativeCopy("null".getBytes(StandardCharsets.US_ASCII));
+
+    @Override
+    public ValueType type() {
+        return ValueType.JSON;
+    }
+
+    @Override
+    public FeatureLevel since(Encoding encoding) {
+        return FeatureLevel.RELEASE_3;
+    }
+
+    @Override
+    public void digest(SlotStore store, long record, ValueDigest digest) {
+        try (NativeBytes text = new NativeBytes()) {
+            write(store, record, text);
+            digest.ordered(text.segment(), 0, text.length());
+        }
+    }
+
+    private static void write(SlotStore store, long record, NativeBytes text) {
+        Document document = new Document();
+        if (store.isLarge(record)) {
+            ByteTree tree = store.newTrees().bytes();
+            tree.open(store, store.head(record));
+            document.at(tree);
+        } else {
+            document.at(store.memory(), store.valueOffset(record), store.valueLength(record));
+        }
+        write(document, text);
+    }
+
+    /**
+     * Appends the text of a document. While the parts of a large document arrive, no client can see it. Snapshots then contain
+     * null in its place.
+     */
+    public static void write(Document document, NativeBytes text) {
+        if (FormCheck.isComplete(document)) {
+            new TextWriter(text).write(document, 0);
+        } else {
+            text.append(NULL, 0, NULL.byteSize());
+        }
+    }
+
+    /** Whether bytes from another node are a document, or an empty value to which parts will be added. */
+    @Override
+    public boolean isValid(Encoding encoding, MemorySegment bytes, long offset, long length) {
+        return Listpack.isEmpty(bytes, offset, length) || FormCheck.isValid(new Document().at(bytes, offset, length));
+    }
+
+    @Override
+    public boolean hasNewForm() {
+        return true;
+    }
+
+    @Override
+    public boolean writeKnownForm(MemorySegment bytes, long offset, long length, NativeBytes into) {
+        Document document = new Document().at(bytes, offset, length);
+        // not if the document has not arrived in full
+        boolean isNew = FormCheck.isComplete(document) && ValueCopy.hasShortNumbers(document, 0);
+        if (isNew) {
+            ValueCopy.usual(document, into);
+        }
+        return isNew;
+    }
+
+    @Override
+    public boolean writeNewForm(MemorySegment bytes, long offset, long length, NativeBytes into) {
+        if (Listpack.isEmpty(bytes, offset, length)) {
+            return false;
+        }
+        ValueCopy.shortened(new Document().at(bytes, offset, length), into);
+        return into.length() < length;
+    }
+
+    // -- trees
+
+    @Override
+    public long grow(SlotStore store, long record, long hash) {
+        return ByteValue.grow(store.newTrees().bytes(), store, record, hash);
+    }
+
+    @Override
+    public void pack(Trees trees, ValueHead value, long leaf, ListpackBuilder into) {
+        ByteValue.pack(trees.bytes(), leaf, into);
+    }
+
+    @Override
+    public long add(SlotStore store, long record, long hash, MemorySegment bytes, long listpack, CollectionLimits limits) {
+        ByteTree tree = store.newTrees().bytes();
+        long grown = ByteValue.append(tree, store, record, hash, bytes, listpack);
+        Document document = new Document().at(tree);
+        if (FormCheck.isComplete(document) && !FormCheck.isValid(document)) {
+            throw new CommandException("ERR a JSON document is damaged");
+        }
+        return grown;
+    }
+
+    @Override
+    public void repeat(Effects effects, SlotStore store, long record, MemorySegment bytes, long listpack) {
+        ByteTree tree = store.newTrees().bytes();
+        tree.open(store, store.head(record));
+        // Replicas receive the document, and then its expiry, when its last part has arrived.
+        if (!FormCheck.isComplete(new Document().at(tree))) {
+            return;
+        }
+        try (NativeBytes text = new NativeBytes()) {
+            write(store, record, text);
+            effects.request(store, record, 4, "JSON.SET")
+                    .arg("$").argCopy(text.segment(), 0, text.length());
+        }
+        if (store.expiry(record) >= 0) {
+            effects.request(store, record, 3, "PEXPIREAT").arg(store.expiry(record));
+        }
+    }
+}

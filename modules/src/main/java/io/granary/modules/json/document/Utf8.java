@@ -1,0 +1,63 @@
+package io.granary.modules.json.document;
+
+import static io.granary.slots.memory.Layouts.BYTE;
+
+import io.granary.slots.packed.NativeBytes;
+import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
+
+/** Checks and writes single characters in UTF-8. */
+final class Utf8 {
+
+    private static final int TWO_BYTES_MIN = 0x80;
+    private static final int THREE_BYTES_MIN = 0x800;
+    private static final int FOUR_BYTES_MIN = 0x10000;
+
+    private Utf8() {}
+
+    /** The number of bytes of the character at a position; 0 if it is not valid. */
+    static int length(MemorySegment text, long at, long end) {
+        int first = text.get(BYTE, at);
+        if (first >= 0) {
+            return 1;
+        }
+        int length = first >> 5 == -2 ? 2 : first >> 4 == -2 ? 3 : first >> 3 == -2 ? 4 : 0;
+        if (length == 0 || end - at < length) {
+            return 0;
+        }
+        int character = first & 0x7F >> length;
+        for (int i = 1; i < length; i++) {
+            int next = text.get(BYTE, at + i);
+            if (next >> 6 != -2) {
+                return 0;
+            }
+            character = character << 6 | next & 0x3F;
+        }
+        int least = length == 2 ? TWO_BYTES_MIN : length == 3 ? THREE_BYTES_MIN : FOUR_BYTES_MIN;
+        boolean surrogate = character >= Character.MIN_SURROGATE && character <= Character.MAX_SURROGATE;
+        return character < least || surrogate || character > Character.MAX_CODE_POINT ? 0 : length;
+    }
+
+    /** Whether all bytes of a string form valid characters. */
+    static boolean isValid(MemorySegment text, long offset, long length) {
+        long end = offset + length;
+        for (long at = offset; at < end; ) {
+            int character = length(text, at, end);
+            if (character == 0) {
+                return false;
+            }
+            at += character;
+        }
+        return true;
+    }
+
+    static void append(int character, NativeBytes into) {
+        long at = into.length();
+        if (character < TWO_BYTES_MIN) {
+            into.resize(at + 1).set(BYTE, at, (byte) character);
+            return;
+        }
+        byte[] bytes = Character.toString(character).getBytes(StandardCharsets.UTF_8);
+        MemorySegment.copy(bytes, 0, into.resize(at + bytes.length), BYTE, at, bytes.length);
+    }
+}

@@ -1,0 +1,67 @@
+package io.granary.modules.json.document;
+
+import io.granary.slots.packed.NativeBytes;
+
+/** Copies documents, and gives arrays of numbers another form: the usual one, which all nodes know and commands can change, or a short one. */
+public final class ValueCopy {
+
+    private final Document from;
+    private final DocumentBuilder into;
+
+    private ValueCopy(Document from, DocumentBuilder into) {
+        this.from = from;
+        this.into = into;
+    }
+
+    /** Appends a document without {@link ShortNumbers}. */
+    public static void usual(Document from, NativeBytes into) {
+        new ValueCopy(from, new DocumentBuilder(into, false)).copy(0);
+    }
+
+    /** Appends a document in which arrays have the form of {@link ShortNumbers} where possible. */
+    public static void shortened(Document from, NativeBytes into) {
+        new ValueCopy(from, new DocumentBuilder(into)).copy(0);
+    }
+
+    /** Whether a value, or one within it, has the form of {@link ShortNumbers}. */
+    public static boolean hasShortNumbers(Document document, long at) {
+        JsonType type = document.type(at);
+        if (!type.isContainer() || document.hasShortNumbers(at)) {
+            return type.isContainer();
+        }
+        long end = document.end(at);
+        for (long next = document.first(at); next != end; ) {
+            long value = type == JsonType.OBJECT ? document.end(next) : next;
+            if (hasShortNumbers(document, value)) {
+                return true;
+            }
+            next = document.end(value);
+        }
+        return false;
+    }
+
+    /** Returns the position behind the value. */
+    private long copy(long at) {
+        JsonType type = from.type(at);
+        if (!type.isContainer()) {
+            into.copy(from, at);
+            return from.end(at);
+        }
+        if (type == JsonType.OBJECT) {
+            into.beginObject();
+        } else {
+            into.beginArray();
+        }
+        long end = from.end(at);
+        for (long next = from.first(at); next != end; ) {
+            if (type == JsonType.OBJECT) {
+                from.text(next);
+                into.name(from.textMemory(), from.textOffset(), from.textLength());
+                next = from.end(next);
+            }
+            next = copy(next);
+        }
+        into.end();
+        return end;
+    }
+}

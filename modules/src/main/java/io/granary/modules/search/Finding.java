@@ -1,0 +1,13 @@
+package io.granary.modules.search;
+
+import io.granary.modules.search.index.Index;
+import io.granary.modules.search.index.SteppedSearch;
+import io.granary.slots.command.Progress;
+
+/** A query between two of its steps. */
+record Finding(SteppedSearch search) implements Progress {
+
+    Index index() {
+        return search.index();
+    }
+}

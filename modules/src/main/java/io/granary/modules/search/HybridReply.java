@@ -1,0 +1,47 @@
+package io.granary.modules.search;
+
+import io.granary.modules.search.rows.ReplyForm;
+import io.granary.resp.ReplyWriter;
+
+/**
+ * The reply of FT.HYBRID, in both versions of the protocol: {@code {total_results: n, results: [{name: value, ..}, ..], warnings: [],
+ * execution_time: ms}}.
+ *
+ * @param total   the number of documents that the two searches have found
+ * @param begunMs when the command began
+ */
+record HybridReply(long total, long begunMs) implements ReplyForm {
+
+    private static final int ENTRIES = 4;
+
+    @Override
+    public void begin(ReplyWriter reply) {
+        reply.map(ENTRIES);
+        reply.status("total_results");
+        reply.integer(total);
+        reply.status("results");
+    }
+
+    @Override
+    public void count(ReplyWriter reply, long count) {
+        // the total stands before the rows
+    }
+
+    @Override
+    public void rowsBefore(ReplyWriter reply, long mark, long rows) {
+        reply.arrayBefore(mark, rows);
+    }
+
+    @Override
+    public boolean wrapsRows(ReplyWriter reply) {
+        return false;
+    }
+
+    @Override
+    public void end(ReplyWriter reply, long count, boolean timedOut, long nowMs) {
+        reply.status("warnings");
+        ReplyForm.warnings(reply, timedOut);
+        reply.status("execution_time");
+        reply.dbl((double) (nowMs - begunMs));
+    }
+}

@@ -1,0 +1,215 @@
+package io.granary.modules.search;
+
+import static io.granary.slots.command.CommandFlag.DENYOOM;
+import static io.granary.slots.command.CommandFlag.READONLY;
+import static io.granary.slots.command.CommandFlag.WHOLE_KEYSPACE;
+import static io.granary.slots.command.CommandFlag.WRITE;
+
+import io.granary.modules.search.index.Catalog;
+import io.granary.modules.search.index.Index;
+import io.granary.modules.search.index.Indexes;
+import io.granary.modules.search.schema.Definition;
+import io.granary.modules.search.schema.Words;
+import io.granary.resp.ReplyWriter;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Group;
+import io.granary.slots.command.KeyFlag;
+import io.granary.slots.command.KeySpec;
+import io.granary.slots.command.SlotCall;
+import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.StripeLock;
+import io.granary.slots.memory.Layouts;
+import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/** The commands that create, change and drop indexes. The name of an index counts as a key: it tells in which slot the index lies. */
+public final class IndexCommands {
+
+    /** The name of an index decides the slot of a request, but is no key. */
+    static final KeySpec NAME = KeySpec.range(1, 0, 1, KeyFlag.NOT_KEY);
+    private static final KeySpec NAME_BEHIND_ALIAS = KeySpec.range(2, 0, 1, KeyFlag.NOT_KEY);
+
+    static final String UNKNOWN = "Unknown index name";
+    static final String UNKNOWN_TO_DROP = "Unknown Index name";
+    private static final String UNKNOWN_OR_ALIAS = "Unknown index name (or name is an alias itself)";
+
+    public static final List<Command<SlotCall>> TABLE = Command.family(
+            Group.SEARCH,
+        Command.of("FT.CREATE", "index:string [options:string [options:string ...]]", SearchAccess.anywhere(IndexCommands::create))
+                .doc("1.0.0", "O(K) where K is the number of keys with the prefixes of the index.", "Creates an index of hashes or JSON documents.")
+                .flags(WRITE, DENYOOM)
+                .keySpec(NAME),
+        Command.of("FT.ALTER", "index:string options:string [options:string ...]", SearchAccess.anywhere(IndexCommands::alter))
+                .doc("1.0.0", "O(N) where N is the number of keys in the index.", "Adds a field to an index.")
+                .flags(WRITE, DENYOOM)
+                .keySpec(NAME),
+        Command.of("FT.DROPINDEX", "index:string [DD]", SearchAccess.anywhere(IndexCommands::drop))
+                .doc("2.0.0", "O(1), or O(N) with DD, where N is the number of keys in the index.", "Deletes an index, and its keys if asked to.")
+                .arity(-2)
+                .flags(WRITE)
+                .keySpec(NAME),
+        Command.of("FT.ALIASADD", "alias:string index:string", SearchAccess.anywhere((SlotCall call) -> alias(call, false)))
+                .doc("1.0.0", "O(1)", "Adds an alias to an index.")
+                .flags(WRITE, DENYOOM)
+                .keySpec(NAME_BEHIND_ALIAS),
+        Command.of("FT.ALIASUPDATE", "alias:string index:string", SearchAccess.anywhere((SlotCall call) -> alias(call, true)))
+                .doc("1.0.0", "O(1)", "Adds an alias to an index, and removes it from its former index.")
+                .flags(WRITE, DENYOOM)
+                .keySpec(NAME_BEHIND_ALIAS),
+        Command.of("FT.ALIASDEL", "alias:string", SearchAccess.anywhere(IndexCommands::deleteAlias))
+                .doc("1.0.0", "O(1)", "Deletes an alias of an index.")
+                .flags(WRITE)
+                .keySpec(NAME),
+        Command.of("FT._LIST", "", SearchAccess.anywhere((SlotCall call) -> replySet(call.reply(), names(call))))
+                .doc("2.0.0", "O(N) where N is the number of indexes.", "Returns the names of all indexes.")
+                .flags(READONLY, WHOLE_KEYSPACE),
+        Command.of("FT.TAGVALS", "index:string field:string", SearchAccess.anywhere(IndexCommands::tagValues))
+                .doc("1.0.0", "O(N) where N is the number of tags.", "Returns all tags of a TAG field.")
+                .flags(READONLY)
+                .keySpec(NAME));
+
+    private IndexCommands() {}
+
+    private static void create(SlotCall call) {
+        if (call.argc() < 3) {
+            throw new CommandException("No schema found");
+        }
+        String name = SearchText.of(call.request(), 1);
+        Indexes indexes = SearchAccess.indexes(call);
+        if (call.keyspace().numbers().forClients(call.database()) != 0) {
+            throw new CommandException("Cannot create index on db != 0");
+        }
+        if (indexes != null && indexes.find(name) != null) {
+            throw new CommandException("Index already exists");
+        }
+        Definition definition = Definition.parse(name, Words.of(call.request(), 2).all());
+        SearchAccess.requirePermission(call, definition, false);
+        store(call, definition);
+    }
+
+    /** Stores a definition after it has been checked in full: an index of it can be made. */
+    private static void store(SlotCall call, Definition definition) {
+        Index.of(definition, call.store()).close();
+        new CatalogWriter(call).put(Catalog.INDEX + definition.name(), Catalog.encode(definition.arguments()));
+        // the index exists from now on, so that it hears of the next changes
+        SearchAccess.indexes(call);
+        call.reply().ok();
+    }
+
+    private static void alter(SlotCall call) {
+        Index index = SearchAccess.find(call, 1, UNKNOWN);
+        store(call, index.definition().altered(Words.of(call.request(), 2)));
+    }
+
+    private static void drop(SlotCall call) {
+        boolean withKeys = call.argc() > 2 && call.is(2, "DD");
+        Index index = withKeys ? SearchAccess.upToDate(call, 1, UNKNOWN_TO_DROP) : SearchAccess.find(call, 1, UNKNOWN_TO_DROP);
+        SearchAccess.requirePermission(call, index.definition(), withKeys);
+        String name = index.definition().name();
+        Indexes indexes = SearchAccess.indexes(call);
+        List<String> aliases = new ArrayList<>();
+        if (indexes != null) {
+            indexes.aliases().forEach((alias, of) -> {
+                if (of.equals(name)) {
+                    aliases.add(alias);
+                }
+            });
+        }
+        CatalogWriter catalog = new CatalogWriter(call);
+        aliases.forEach(alias -> catalog.remove(Catalog.ALIAS + alias));
+        catalog.remove(Catalog.SYNONYMS + name);
+        catalog.remove(Catalog.INDEX + name);
+        if (withKeys && indexes != null) {
+            indexes.release(index);
+            try (index) {
+                index.forEachKey(key -> delete(call, key));
+            }
+        }
+        SearchAccess.indexes(call);
+        call.reply().ok();
+    }
+
+    private static void delete(SlotCall call, String name) {
+        SlotStore store = call.store();
+        MemorySegment key = Layouts.nativeCopy(name.getBytes(StandardCharsets.ISO_8859_1));
+        long hash = call.keyspace().hash(key, 0, name.length());
+        long record = store.find(key, 0, name.length(), hash);
+        if (record != SlotStore.NONE) {
+            store.remove(record, hash);
+            call.changedMany(1);
+            store.changed(key, 0, name.length(), "del");
+            if (call.recording()) {
+                call.rewrite(2).arg("DEL").argCopy(key, 0, name.length());
+            }
+        }
+    }
+
+    private static void alias(SlotCall call, boolean replaces) {
+        String alias = SearchText.of(call.request(), 1);
+        Indexes indexes = SearchAccess.indexes(call);
+        String name = SearchText.of(call.request(), 2);
+        Index index = indexes == null || indexes.aliases().containsKey(name) ? null : indexes.find(name);
+        if (indexes == null || index == null) {
+            throw new CommandException(UNKNOWN_OR_ALIAS);
+        }
+        SearchAccess.requirePermission(call, index.definition(), false);
+        if (!replaces && indexes.find(alias) != null) {
+            throw new CommandException("Alias already exists");
+        }
+        new CatalogWriter(call).put(Catalog.ALIAS + alias, name);
+        call.reply().ok();
+    }
+
+    private static void deleteAlias(SlotCall call) {
+        String alias = SearchText.of(call.request(), 1);
+        Indexes indexes = SearchAccess.indexes(call);
+        if (indexes == null || !indexes.aliases().containsKey(alias)) {
+            throw new CommandException("Alias does not exist");
+        }
+        new CatalogWriter(call).remove(Catalog.ALIAS + alias);
+        call.reply().ok();
+    }
+
+    /** Writes a set of texts. */
+    static void replySet(ReplyWriter reply, Collection<String> texts) {
+        reply.set(texts.size());
+        texts.forEach(text -> SearchText.reply(reply, text));
+    }
+
+    /** The names of all indexes whose keys lie in one slot of this node. */
+    static List<String> names(SlotCall call) {
+        Keyspace keyspace = call.keyspace();
+        int first = keyspace.numbers().homeSlot(call.database());
+        int end = keyspace.numbers().areDistributed(call.database()) ? keyspace.slots() : first + 1;
+        List<String> names = new ArrayList<>();
+        for (int slot = first; slot < end; slot++) {
+            if (keyspace.storeIfPresent(call.database(), slot) != null && !keyspace.hides(call.database(), slot)) {
+                list(call, slot, names);
+            }
+        }
+        return names;
+    }
+
+    private static void list(SlotCall call, int slot, List<String> names) {
+        StripeLock lock = call.keyspace().lock(slot);
+        lock.lock();
+        try {
+            Indexes indexes = Indexes.of(call.keyspace(), call.keyspace().store(call.database(), slot), call.nowMs());
+            if (indexes != null) {
+                indexes.all().forEach(index -> names.add(index.definition().name()));
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private static void tagValues(SlotCall call) {
+        Index index = SearchAccess.upToDate(call, 1, UNKNOWN_TO_DROP);
+        replySet(call.reply(), index.tagValues(SearchText.of(call.request(), 2), index.alive()));
+    }
+}

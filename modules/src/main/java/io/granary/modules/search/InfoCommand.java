@@ -1,0 +1,254 @@
+package io.granary.modules.search;
+
+import static io.granary.slots.command.CommandFlag.READONLY;
+
+import io.granary.modules.search.expression.NumberText;
+import io.granary.modules.search.index.Failures;
+import io.granary.modules.search.index.Index;
+import io.granary.modules.search.index.Indexes;
+import io.granary.modules.search.rows.Cursors;
+import io.granary.modules.search.schema.Definition;
+import io.granary.modules.search.schema.Definition.Option;
+import io.granary.modules.search.schema.Field;
+import io.granary.modules.search.schema.Field.Flag;
+import io.granary.modules.search.schema.FieldType;
+import io.granary.resp.Frame;
+import io.granary.resp.ReplyWriter;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.Group;
+import io.granary.slots.command.SlotCall;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** FT.INFO: the definition and the figures of an index. Clients read the first entries by their position. */
+public final class InfoCommand {
+
+    public static final List<Command<SlotCall>> TABLE = Command.family(
+            Group.SEARCH,
+        Command.of("FT.INFO", "index:string", SearchAccess.anywhere(InfoCommand::info))
+                .doc("1.0.0", "O(1)", "Returns the definition and the figures of an index.")
+                .flags(READONLY)
+                .keySpec(IndexCommands.NAME));
+
+    private static final double MEGABYTE = 1 << 20;
+
+    private final ReplyWriter reply;
+    private final Definition definition;
+    private final IndexFigures figures;
+    private long entries;
+
+    private InfoCommand(ReplyWriter reply, Definition definition, IndexFigures figures) {
+        this.reply = reply;
+        this.definition = definition;
+        this.figures = figures;
+    }
+
+    /** Writes the reply for an index on several nodes, each of which has sent its {@link IndexFigures}. */
+    public static void write(ReplyWriter reply, Definition definition, List<Frame> parts) {
+        new InfoCommand(reply, definition, IndexFigures.sum(parts)).write();
+    }
+
+    private static void info(SlotCall call) {
+        Index index = SearchAccess.soonUpToDate(call, 1, IndexCommands.UNKNOWN);
+        Indexes indexes = SearchAccess.indexes(call);
+        double share = indexes == null ? 1 : indexes.scannedShare(index);
+        new InfoCommand(call.reply(), index.definition(), IndexFigures.of(index, index.size(), share)).write();
+    }
+
+    private void write() {
+        long mark = reply.buffer().mark();
+        name("index_name");
+        SearchText.reply(reply, definition.name());
+        name("index_options");
+        texts(Stream.of(Option.values()).filter(each -> each != Option.SKIPINITIALSCAN && definition.options().contains(each))
+                .map(Enum::name).toList());
+        name("index_definition");
+        definition();
+        name("attributes");
+        reply.array(definition.fields().size());
+        definition.fields().forEach(this::attribute);
+        figures();
+        statistics();
+        reply.mapBefore(mark, entries);
+    }
+
+    private void name(String name) {
+        reply.status(name);
+        entries++;
+    }
+
+    private void integer(String name, long value) {
+        name(name);
+        reply.integer(value);
+    }
+
+    /** A size, an average or a time: a text in RESP2. */
+    private void decimal(String name, double value) {
+        name(name);
+        decimal(value);
+    }
+
+    private void decimal(double value) {
+        if (reply.resp3()) {
+            reply.dbl(value);
+        } else {
+            reply.bulk(NumberText.of(value));
+        }
+    }
+
+    private void texts(List<String> texts) {
+        reply.array(texts.size());
+        texts.forEach(text -> SearchText.reply(reply, text));
+    }
+
+    private void definition() {
+        long mark = reply.buffer().mark();
+        List<Runnable> facts = new ArrayList<>();
+        fact(facts, "key_type", definition.json() ? "JSON" : "HASH");
+        facts.add(() -> {
+            reply.status("prefixes");
+            texts(definition.prefixes());
+        });
+        if (definition.filter() != null) {
+            fact(facts, "filter", definition.filter());
+        }
+        if (definition.arguments().stream().anyMatch("LANGUAGE"::equalsIgnoreCase)) {
+            fact(facts, "default_language", definition.language());
+        }
+        if (definition.languageField() != null) {
+            fact(facts, "language_field", definition.languageField());
+        }
+        facts.add(() -> {
+            reply.status("default_score");
+            decimal(definition.score());
+        });
+        if (definition.scoreField() != null) {
+            fact(facts, "score_field", definition.scoreField());
+        }
+        if (definition.payloadField() != null) {
+            fact(facts, "payload_field", definition.payloadField());
+        }
+        facts.forEach(Runnable::run);
+        reply.mapBefore(mark, facts.size());
+    }
+
+    private void fact(List<Runnable> facts, String name, String value) {
+        facts.add(() -> {
+            reply.status(name);
+            SearchText.reply(reply, value);
+        });
+    }
+
+    private void attribute(Field field) {
+        long mark = reply.buffer().mark();
+        List<Object> facts = new ArrayList<>(List.of("identifier", field.source(), "attribute", field.name(), "type", field.type().name()));
+        if (field.type() == FieldType.TEXT) {
+            facts.addAll(List.of("WEIGHT", field.weight()));
+        } else if (field.type() == FieldType.TAG) {
+            facts.addAll(List.of("SEPARATOR", field.separator() == 0 ? "" : String.valueOf(field.separator())));
+        } else if (field.type() == FieldType.GEOSHAPE) {
+            facts.addAll(List.of("coord_system", field.flat() ? "FLAT" : "SPHERICAL"));
+        } else if (field.vector() != null) {
+            facts.addAll(field.vector().facts());
+        }
+        for (Object fact : facts) {
+            switch (fact) {
+                case Integer number -> reply.integer(number);
+                case Double number -> decimal(number);
+                default -> SearchText.reply(reply, fact.toString());
+            }
+        }
+        List<String> flags = Stream.of(Flag.values()).filter(field::is).map(Enum::name).toList();
+        if (reply.resp3()) {
+            reply.status("flags");
+            texts(flags);
+            reply.mapBefore(mark, facts.size() / 2 + 1L);
+        } else {
+            flags.forEach(reply::status);
+            reply.arrayBefore(mark, (long) facts.size() + flags.size());
+        }
+    }
+
+    private void figures() {
+        integer("num_docs", figures.documents());
+        integer("max_doc_id", figures.end());
+        integer("num_terms", figures.words());
+        integer("num_records", 0);
+        double megabytes = figures.bytes() / MEGABYTE;
+        for (String name : List.of("inverted_sz_mb", "vector_index_sz_mb")) {
+            decimal(name, 0);
+        }
+        integer("total_inverted_index_blocks", 0);
+        for (String name : List.of(
+                "offset_vectors_sz_mb", "doc_table_size_mb", "sortable_values_size_mb", "key_table_size_mb", "tag_overhead_sz_mb",
+                "text_overhead_sz_mb")) {
+            decimal(name, 0);
+        }
+        decimal("total_index_memory_sz_mb", megabytes);
+        for (String name : List.of(
+                "geoshapes_sz_mb", "records_per_doc_avg", "bytes_per_record_avg", "offsets_per_term_avg", "offset_bits_per_record_avg")) {
+            decimal(name, 0);
+        }
+        integer("hash_indexing_failures", figures.failures().getFirst().count());
+        decimal("total_indexing_time", 0);
+        integer("indexing", figures.scannedShare() < 1 ? 1 : 0);
+        decimal("percent_indexed", figures.scannedShare());
+        integer("number_of_uses", 1);
+        integer("cleaning", 0);
+    }
+
+    private void statistics() {
+        name("gc_stats");
+        zeros("bytes_collected", "total_ms_run", "total_cycles", "average_cycle_time_ms", "last_run_time_ms", "gc_numeric_trees_missed",
+                "gc_blocks_denied");
+        name("cursor_stats");
+        reply.map(4);
+        for (String name : List.of("global_idle", "global_total", "index_capacity", "index_total")) {
+            reply.status(name);
+            reply.integer(name.equals("index_capacity") ? Cursors.COUNT_MAX : figures.cursors());
+        }
+        List<String> stopWords = definition.stopWords();
+        if (stopWords != null) {
+            name("stopwords_list");
+            texts(stopWords);
+        }
+        name("dialect_stats");
+        zeros("dialect_1", "dialect_2", "dialect_3", "dialect_4");
+        name("Index Errors");
+        reply.map(4);
+        errors(figures.failures().getFirst());
+        reply.status("background indexing status");
+        reply.status("OK");
+        name("field statistics");
+        reply.array(definition.fields().size());
+        for (int i = 0; i < definition.fields().size(); i++) {
+            Field field = definition.fields().get(i);
+            reply.map(3);
+            reply.status("identifier");
+            SearchText.reply(reply, field.source());
+            reply.status("attribute");
+            SearchText.reply(reply, field.name());
+            reply.status("Index Errors");
+            reply.map(3);
+            errors(figures.failures().get(i + 1));
+        }
+    }
+
+    private void zeros(String... names) {
+        reply.map(names.length);
+        for (String name : names) {
+            reply.status(name);
+            reply.integer(0);
+        }
+    }
+
+    private void errors(Failures.Latest latest) {
+        reply.status("indexing failures");
+        reply.integer(latest.count());
+        reply.status("last indexing error");
+        SearchText.reply(reply, latest.error());
+        reply.status("last indexing error key");
+        SearchText.reply(reply, latest.key());
+    }
+}

@@ -1,0 +1,91 @@
+package io.granary.modules.search;
+
+import io.granary.modules.search.index.Index;
+import io.granary.modules.search.index.Indexes;
+import io.granary.modules.search.index.NodeIndexes;
+import io.granary.modules.search.storage.DocumentSet;
+import io.granary.slots.SlotSet;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.SlotCall;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The part of a request over all slots of a cluster that concerns the documents of one node. */
+public final class NodeSearch {
+
+    /** The error of a node that has not heard of an index yet. */
+    public static final String UNKNOWN = "UNKNOWNINDEX this node has not got the definition of the index yet";
+
+    /** Asks for the statistics of a query instead of its result, or for its highest score if the sum of the statistics follows. */
+    public static final String ASKED = "?";
+
+    /** A request for the time since a client has last used an index. Only nodes send it. */
+    public static final String IDLE = "FT._IDLE";
+
+    private NodeSearch() {}
+
+    /**
+     * Writes the reply for the node that merges it with those of other nodes.
+     *
+     * @param call has the request of the client
+     * @param slots the slots whose documents count
+     * @param statistics for scores: {@link ClusterStatistics#sum}, {@link ClusterStatistics#NONE}, or {@link #ASKED} to get those of this node
+     */
+    public static void run(SlotCall call, NodeIndexes indexes, SlotSet slots, String statistics) {
+        indexes.read(all -> {
+            if (call.request().is(0, "FT._LIST")) {
+                IndexCommands.replySet(call.reply(), IndexCommands.names(call));
+                return true;
+            }
+            Index index = all.find(SearchText.of(call.request(), 1));
+            if (index == null) {
+                throw new CommandException(UNKNOWN);
+            }
+            if (call.request().is(0, IDLE)) {
+                call.reply().integer(index.idleMs(call.nowMs()));
+                return true;
+            }
+            index.use(call.nowMs());
+            if (statistics.equals(ASKED)) {
+                ClusterStatistics.write(call, index, slots);
+            } else if (statistics.startsWith(ASKED)) {
+                ClusterStatistics.writeHighest(call, index, slots, statistics.substring(ASKED.length()));
+            } else {
+                ClusterStatistics.with(statistics, index, () -> run(call, all, index, slots));
+            }
+            return true;
+        });
+    }
+
+    /** The keys of an index that lie in some slots. */
+    public static List<String> keys(NodeIndexes indexes, String name, SlotSet slots) {
+        return indexes.read(all -> {
+            Index index = all.find(name);
+            if (index == null) {
+                throw new CommandException(UNKNOWN);
+            }
+            List<String> keys = new ArrayList<>();
+            DocumentSet found = index.within(slots);
+            for (int document = found.next(0); document != DocumentSet.END; document = found.next(document + 1)) {
+                keys.add(index.key(document));
+            }
+            return keys;
+        });
+    }
+
+    private static void run(SlotCall call, Indexes all, Index index, SlotSet slots) {
+        switch (SearchText.of(call.request(), 0)) {
+            case "FT.SEARCH" -> PartialSearch.run(call, index, slots);
+            case "FT.AGGREGATE" -> PartialAggregation.run(call, index, slots);
+            case "FT.INFO" -> IndexFigures.of(index, index.within(slots).count(), all.scannedShare(index)).write(call.reply());
+            case "FT.TAGVALS" ->
+                    IndexCommands.replySet(call.reply(), index.tagValues(SearchText.of(call.request(), 2), index.within(slots)));
+            case "FT.HYBRID" -> HybridCommand.writePart(call, index, slots);
+            case "FT.PROFILE" -> ProfileCommand.writePart(call, index, slots);
+            case "FT.SPELLCHECK" -> SpellCheckCommand.writePart(call, index, slots);
+            case "FT.EXPLAIN" -> ExplainCommands.explain(call, index, false);
+            case "FT.EXPLAINCLI" -> ExplainCommands.explain(call, index, true);
+            default -> throw new CommandException("ERR nodes do not send each other this command");
+        }
+    }
+}

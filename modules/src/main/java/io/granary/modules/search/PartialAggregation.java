@@ -1,0 +1,82 @@
+package io.granary.modules.search;
+
+import io.granary.modules.search.expression.Value;
+import io.granary.modules.search.index.Index;
+import io.granary.modules.search.index.Matches;
+import io.granary.modules.search.query.Nearest;
+import io.granary.modules.search.query.ParsedQuery;
+import io.granary.modules.search.rows.DividedSteps;
+import io.granary.modules.search.rows.NeededFields;
+import io.granary.modules.search.rows.NodeRows;
+import io.granary.modules.search.rows.Step;
+import io.granary.modules.search.schema.Words;
+import io.granary.resp.ReplyWriter;
+import io.granary.slots.SlotSet;
+import io.granary.slots.command.Progress;
+import io.granary.slots.command.SlotCall;
+import java.util.List;
+
+/**
+ * The part of an FT.AGGREGATE over several nodes that one of them runs. Its reply has the names of the values that each row has in any case, and
+ * those of the other values, before the rows. Behind them is the number of documents that were read and are not among the rows. {@link MergedAggregations} merges the replies.
+ */
+final class PartialAggregation {
+
+    static final Progress NOTHING_KEPT = new Progress() {};
+
+    private PartialAggregation() {}
+
+    /** Runs the steps of {@link DividedSteps#atNodes} for the documents of some slots. */
+    static void run(SlotCall call, Index index, SlotSet slots) {
+        AggregateOptions options = AggregateOptions.parse(Words.of(call.request(), 3));
+        SearchCommand search = new SearchCommand(call, index, options.query, slots);
+        ParsedQuery query = search.parse();
+        Matches matches = search.find(query, options.addsScores, null);
+        FoundFields fields = new FoundFields(index, matches, () -> query, call.nowMs());
+        Nearest nearest = query.nearest();
+        boolean byDistance = nearest != null;
+        FoundDocuments documents = new FoundDocuments(index, fields, matches, byDistance, options.addsScores);
+        DividedSteps steps = DividedSteps.of(options.steps, byDistance);
+        ReplyWriter reply = call.reply();
+        long[] count = new long[1];
+        if (steps.grouped()) {
+            List<String> names = NodeRows.names((Step.GroupBy) steps.atNodes().getLast());
+            long mark = reply.buffer().mark();
+            head(reply, names, new NeededFields(names, List.of(), false), PartialSearch.NO_NEAREST);
+            NodeRows.read(steps.atNodes(), documents, call.keyspace().heapShare(), call.random(), () -> call.pause(NOTHING_KEPT), (_, values) -> {
+                reply.array(values.size() + 1L);
+                ValueFrames.write(reply, Value.of(0));
+                values.forEach(value -> ValueFrames.write(reply, value));
+                count[0]++;
+            });
+            reply.integer(0);
+            reply.arrayBefore(mark, MergedAggregations.ENTRIES + count[0]);
+            return;
+        }
+        NeededFields needed = NeededFields.of(options.steps, documents);
+        long mark = reply.buffer().mark();
+        head(reply, documents.computed(), needed, nearest == null ? PartialSearch.NO_NEAREST : nearest.count());
+        long read = NodeRows.read(steps.atNodes(), documents, call.keyspace().heapShare(), call.random(), () -> call.pause(NOTHING_KEPT), (document, _) -> {
+            reply.array(1L + needed.sortKeys().size() + needed.fields().size() + (needed.all() ? 1 : 0));
+            ValueFrames.write(reply, Value.of(byDistance ? matches.order(document) : document));
+            needed.sortKeys().forEach(name -> ValueFrames.write(reply, documents.sortKey(document, name)));
+            needed.fields().forEach(name -> ValueFrames.write(reply, documents.field(document, name)));
+            if (needed.all()) {
+                ValueFrames.write(reply, documents.all(document));
+            }
+            count[0]++;
+        });
+        reply.integer(read - count[0]);
+        reply.arrayBefore(mark, MergedAggregations.ENTRIES + count[0]);
+    }
+
+    /** Writes what stands before the rows. */
+    static void head(ReplyWriter reply, List<String> computed, NeededFields needed, int nearest) {
+        for (List<String> names : List.of(computed, needed.sortKeys(), needed.fields())) {
+            reply.array(names.size());
+            names.forEach(name -> SearchText.reply(reply, name));
+        }
+        reply.integer(needed.all() ? 1 : 0);
+        reply.integer(nearest);
+    }
+}

@@ -1,0 +1,85 @@
+package io.granary.modules.search;
+
+import io.granary.modules.search.index.Index;
+import io.granary.modules.search.index.Indexes;
+import io.granary.modules.search.schema.Definition;
+import io.granary.slots.command.Body;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Progress;
+import io.granary.slots.command.SlotCall;
+import org.jspecify.annotations.Nullable;
+
+/** How commands get an index that has all writes before them. */
+final class SearchAccess {
+
+    /** How long FT.INFO waits for an index that still reads the keys which were there before it. */
+    private static final long INFO_PATIENCE_MS = 500;
+
+    /** A command that waits until the index has all writes. It begins again in each step. */
+    private record CatchingUp(long sinceMs) implements Progress {}
+
+    private SearchAccess() {}
+
+    /** The body of a command whose index lies in one slot, or in all slots of a cluster. */
+    static Body<SlotCall> anywhere(Body<SlotCall> inSlot) {
+        return call -> {
+            if (!call.isForCluster()) {
+                inSlot.run(call);
+            }
+        };
+    }
+
+    /** The indexes of the call's slot; null if there are none. */
+    static @Nullable Indexes indexes(SlotCall call) {
+        return Indexes.of(call.keyspace(), call.store(), call.nowMs());
+    }
+
+    /** Whether an index still exists that an earlier step has used. If not, the search has to begin again. */
+    static boolean has(SlotCall call, Index index) {
+        Indexes indexes = indexes(call);
+        boolean exists = indexes != null && indexes.all().contains(index);
+        if (exists) {
+            index.continueReading(call.nowMs());
+        }
+        return exists;
+    }
+
+    /** The index in an argument, or the error that this command has for a missing one. */
+    static Index find(SlotCall call, int argument, String refusal) {
+        Indexes indexes = indexes(call);
+        Index index = indexes == null ? null : indexes.find(SearchText.of(call.request(), argument));
+        if (index == null) {
+            throw new CommandException(refusal);
+        }
+        requirePermission(call, index.definition(), false);
+        index.use(call.nowMs());
+        return index;
+    }
+
+    /** Refuses a user who may not read all keys that an index can have, or not write them if {@code written}. */
+    static void requirePermission(SlotCall call, Definition definition, boolean written) {
+        if (!call.mayUseKeysWith(definition.prefixes(), written)) {
+            throw new CommandException("NOPERM No permissions to access the keys of the index " + definition.name());
+        }
+    }
+
+    /** As {@link #find}, with all writes before this command. Other clients are served meanwhile. */
+    static Index upToDate(SlotCall call, int argument, String refusal) {
+        return upToDate(call, argument, refusal, Long.MAX_VALUE);
+    }
+
+    /** As {@link #upToDate}, but returns an index that is not complete if this takes long. */
+    static Index soonUpToDate(SlotCall call, int argument, String refusal) {
+        return upToDate(call, argument, refusal, INFO_PATIENCE_MS);
+    }
+
+    private static Index upToDate(SlotCall call, int argument, String refusal, long patienceMs) {
+        find(call, argument, refusal);
+        Indexes indexes = indexes(call);
+        long sinceMs = patienceMs < Long.MAX_VALUE && call.progress() instanceof CatchingUp earlier ? earlier.sinceMs : call.nowMs();
+        while (indexes != null && call.nowMs() - sinceMs <= patienceMs && indexes.catchUpForSearch()) {
+            call.pause(new CatchingUp(sinceMs));
+        }
+        return find(call, argument, refusal);
+    }
+}

@@ -1,0 +1,150 @@
+package io.granary.modules.search;
+
+import io.granary.modules.search.Ranking.Ranked;
+import io.granary.modules.search.SearchOptions.Returned;
+import io.granary.modules.search.expression.Value;
+import io.granary.modules.search.index.Index;
+import io.granary.modules.search.index.Matches;
+import io.granary.modules.search.schema.Definition;
+import io.granary.modules.search.storage.Scores;
+import io.granary.resp.ReplyWriter;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Writes the documents that an index has found. */
+final class SearchReply extends RowsReply<Ranked> {
+
+    private final ReplyWriter reply;
+    private final Index index;
+    private final SearchOptions options;
+    private final Matches matches;
+    private final FoundFields found;
+    private final Excerpts.@Nullable Texts texts;
+
+    /** @param texts what SUMMARIZE and HIGHLIGHT change; null without them */
+    SearchReply(
+            ReplyWriter reply, Index index, SearchOptions options, Matches matches, FoundFields found, Excerpts.@Nullable Texts texts) {
+        super(reply, index.definition(), options);
+        this.reply = reply;
+        this.index = index;
+        this.options = options;
+        this.matches = matches;
+        this.found = found;
+        this.texts = texts;
+    }
+
+    void write(List<Ranked> rows) {
+        write(rows, matches.documents().count());
+    }
+
+    /** Writes the rows for the node that merges them with those of other nodes: {@link MergedRow} reads them. */
+    void writePart(List<Ranked> rows, int nearest) {
+        reply.array(2 + (long) rows.size());
+        reply.integer(matches.documents().count());
+        reply.integer(nearest);
+        for (Ranked row : rows) {
+            reply.array(MergedRow.PARTS);
+            SearchText.reply(reply, key(row));
+            reply.integer(row.document());
+            ValueFrames.write(reply, row.key());
+            ValueFrames.write(reply, Value.of(matches.order(row.document())));
+            ValueFrames.write(reply, Value.of(score(row)));
+            ValueFrames.write(reply, payload(row));
+            long mark = reply.buffer().mark();
+            reply.arrayBefore(mark, options.noContent ? 0 : 2L * fields(row));
+        }
+    }
+
+    @Override
+    String key(Ranked row) {
+        return index.key(row.document());
+    }
+
+    @Override
+    double score(Ranked row) {
+        return matches.scores().of(row.document());
+    }
+
+    @Override
+    @Nullable Value payload(Ranked row) {
+        String source = options.withPayloads ? index.definition().payloadField() : null;
+        return source == null ? null : found.field(row.document(), source);
+    }
+
+    @Override
+    @Nullable Value sortKey(Ranked row) {
+        return row.key();
+    }
+
+    private void write(Map<String, Value> fields) {
+        fields.forEach((name, value) -> {
+            SearchText.reply(reply, name);
+            SearchText.reply(reply, value.text());
+        });
+    }
+
+    // -- fields
+
+    /**
+     * Writes the fields of a row: distances first, then the field of SORTBY, then the others in the order of RETURN or of the key. Returns their
+     * number.
+     */
+    @Override
+    int fields(Ranked row) {
+        Map<String, Value> fields = new LinkedHashMap<>();
+        List<Returned> returned = options.returned;
+        if (returned != null) {
+            returned(row, returned, fields);
+            write(fields);
+            return fields.size();
+        }
+        matches.distances().forEach((name, distance) -> add(fields, name, distance, row));
+        if (options.sortBy != null && row.key() != null) {
+            Value stored = found.stored(row.document(), options.sortBy.field());
+            fields.putIfAbsent(options.sortBy.field(), stored == null ? row.key() : stored);
+        }
+        fields.keySet().removeIf(this::isHidden);
+        if (texts != null) {
+            found.all(row.document()).forEach((name, value) -> fields.computeIfAbsent(name, _ -> isHidden(name) ? null : texts.show(name, value)));
+            write(fields);
+            return fields.size();
+        }
+        write(fields);
+        return fields.size() + found.reply(row.document(), reply, name -> fields.containsKey(name) || isHidden(name));
+    }
+
+    private static void add(Map<String, Value> fields, String name, Scores distance, Ranked row) {
+        if (distance.has(row.document())) {
+            fields.put(name, Value.of(distance.of(row.document())));
+        }
+    }
+
+    private void returned(Ranked row, List<Returned> returned, Map<String, Value> fields) {
+        for (Returned each : returned) {
+            Scores distance = matches.distances().get(each.source());
+            if (distance != null) {
+                add(fields, each.name(), distance, row);
+            }
+        }
+        if (options.sortBy != null) {
+            String sorted = options.sortBy.field();
+            returned.stream().filter(each -> each.source().equals(sorted)).forEach(each -> add(fields, each, row));
+        }
+        returned.forEach(each -> add(fields, each, row));
+    }
+
+    private void add(Map<String, Value> fields, Returned returned, Ranked row) {
+        Value value = fields.containsKey(returned.name()) || isHidden(returned.source()) ? null : found.field(row.document(), returned.source());
+        if (value != null) {
+            fields.put(returned.name(), texts == null ? value : texts.show(returned.source(), value));
+        }
+    }
+
+    /** Whether a field has a meaning for the index alone. */
+    private boolean isHidden(String name) {
+        Definition definition = index.definition();
+        return name.equals(definition.scoreField()) || name.equals(definition.languageField()) || name.equals(definition.payloadField());
+    }
+}

@@ -1,0 +1,94 @@
+package io.granary.modules.search;
+
+import io.granary.modules.search.expression.Value;
+import io.granary.resp.Frame;
+import io.granary.resp.ReplyWriter;
+import io.granary.slots.command.CommandException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** How nodes send each other the values of rows, with all digits of a number. */
+final class ValueFrames {
+
+    private static final char NUMBER = '#';
+    private static final char TEXT = '$';
+
+    private ValueFrames() {}
+
+    /** @param value null if a document lacks it */
+    static void write(ReplyWriter reply, @Nullable Value value) {
+        switch (value) {
+            case null -> reply.nullBulk();
+            case Value.Number(double number) -> reply.bulk(NUMBER + Double.toString(number));
+            case Value.Text(String text) -> SearchText.reply(reply, TEXT + text);
+            case Value.Items items -> {
+                reply.array(items.values().size());
+                items.values().forEach(each -> write(reply, each));
+            }
+            // only the node that the client has asked makes them
+            case Value.Pairs _ -> throw malformed();
+            case Value.Null _ -> reply.bulk("");
+        }
+    }
+
+    /** Reads what {@link #write} has written. */
+    static @Nullable Value read(Frame frame) {
+        return switch (frame) {
+            case Frame.Null _ -> null;
+            case Frame.Array(var items) -> new Value.Items(items.stream().map(ValueFrames::present).toList());
+            case Frame.Bulk bulk -> {
+                String text = bulk.text();
+                if (text.isEmpty()) {
+                    yield Value.Null.NULL;
+                }
+                yield text.charAt(0) == NUMBER ? Value.of(Double.parseDouble(text.substring(1))) : Value.of(text.substring(1));
+            }
+            default -> throw malformed();
+        };
+    }
+
+    private static Value present(Frame frame) {
+        Value value = read(frame);
+        return value == null ? Value.Null.NULL : value;
+    }
+
+    static long number(Frame frame) {
+        if (frame instanceof Frame.IntegerFrame(long value)) {
+            return value;
+        }
+        throw malformed();
+    }
+
+    static List<String> names(Frame frame) {
+        return frame instanceof Frame.Array(var items) ? items.stream().map(Frame::text).toList() : List.of();
+    }
+
+    /** Writes names and values. */
+    static void write(ReplyWriter reply, Map<String, Value> fields) {
+        reply.array(2L * fields.size());
+        fields.forEach((name, value) -> {
+            SearchText.reply(reply, name);
+            write(reply, value);
+        });
+    }
+
+    /** Reads names and values. */
+    static Map<String, Value> fields(Frame frame) {
+        Map<String, Value> fields = new LinkedHashMap<>();
+        if (frame instanceof Frame.Array(var items)) {
+            for (int i = 0; i + 1 < items.size(); i += 2) {
+                Value value = read(items.get(i + 1));
+                if (value != null) {
+                    fields.put(items.get(i).text(), value);
+                }
+            }
+        }
+        return fields;
+    }
+
+    static CommandException malformed() {
+        return new CommandException("ERR another node has sent an unexpected reply to a search");
+    }
+}

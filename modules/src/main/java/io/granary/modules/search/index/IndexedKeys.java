@@ -1,0 +1,43 @@
+package io.granary.modules.search.index;
+
+import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.StoreVisitor;
+import io.granary.slots.memory.Layouts;
+import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
+
+/** The keys that indexes can have: those of one slot, or those of all slots of a node. */
+interface IndexedKeys {
+
+    /** A copy of the name of a key. Each character is a byte. */
+    static String name(MemorySegment key, long offset, int length) {
+        byte[] bytes = new byte[length];
+        MemorySegment.copy(key, Layouts.BYTE, offset, bytes, 0, length);
+        return new String(bytes, StandardCharsets.ISO_8859_1);
+    }
+
+    /** The definitions of the indexes. */
+    Catalog catalog();
+
+    /** Whether a key contains the definitions. */
+    boolean isCatalog(MemorySegment key, long offset, int length);
+
+    default boolean hasManySlots() {
+        return false;
+    }
+
+    /** The store in which a key lies, or would lie. The key does not change until this method is called again. */
+    SlotStore storeOf(MemorySegment key, int length);
+
+    /** A store whose heap the indexes may use. */
+    SlotStore home();
+
+    /** The number of keys. */
+    long size();
+
+    /**
+     * Visits at least {@code count} keys from a cursor on, or all remaining ones if there are fewer. Returns the cursor for the next call; 0 at
+     * the end.
+     */
+    long scan(long cursor, int count, StoreVisitor visitor);
+}

@@ -1,0 +1,23 @@
+package io.granary.modules.search.query;
+
+import io.granary.slots.memory.Layouts;
+import io.granary.slots.packed.DoubleParser;
+import java.nio.charset.StandardCharsets;
+
+/** Reads numbers as Redis does, with {@code inf} and {@code +inf}. */
+final class Numbers {
+
+    /** Longer texts are no numbers. */
+    private static final int LENGTH_MAX = 255;
+
+    private Numbers() {}
+
+    /** The number, or NaN if the text is none. */
+    static double parse(String text) {
+        if (text.isEmpty() || text.length() > LENGTH_MAX) {
+            return Double.NaN;
+        }
+        byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
+        return DoubleParser.parse(Layouts.nativeCopy(bytes), 0, bytes.length);
+    }
+}

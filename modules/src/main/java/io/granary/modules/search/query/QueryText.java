@@ -1,0 +1,290 @@
+package io.granary.modules.search.query;
+
+import io.granary.slots.command.CommandException;
+import java.util.Map;
+
+/**
+ * The text of a query with the place that the parser has reached. The text has one character for each byte, because Redis counts bytes in
+ * its errors.
+ */
+final class QueryText {
+
+    /** The most bytes of a query that an error repeats. */
+    private static final int ECHO_MAX = 128;
+
+    /** Marks that separate words as spaces do. */
+    private static final String SEPARATORS = " \t\n\u000b\f\r!#&'+,./<=>?^`";
+
+    /** Marks that have a meaning of their own. */
+    private static final String OPERATORS = "\"$%()*-:;@[]{}~|";
+
+    /** Marks behind the name of a field. Others may belong to the name, as in {@code metadata.id}. */
+    private static final String NAME_ENDS = " \t\n\u000b\f\r:|=!<>(){}[]\"@$%*;~,";
+
+    /** The most bytes of a query. */
+    static final int LENGTH_MAX = 1 << 20;
+
+    /** The most words, tags and numbers of a query. Each needs memory in the heap. */
+    static final int WORDS_MAX = 1 << 16;
+
+    /** Marks behind numbers and other values. */
+    private static final String VALUE_ENDS = " \t\n\u000b\f\r,;()[]{}|";
+
+    private final String text;
+    private final Map<String, String> parameters;
+    private int at;
+    private int words;
+
+    /** The last word, which errors repeat. */
+    private int wordStart;
+    private int wordEnd;
+
+    QueryText(String text, Map<String, String> parameters) {
+        if (text.length() > LENGTH_MAX) {
+            throw new CommandException("Query is longer than " + LENGTH_MAX + " bytes");
+        }
+        this.text = text;
+        this.parameters = parameters;
+    }
+
+    // -- the place
+
+    int position() {
+        return at;
+    }
+
+    boolean isAtEnd() {
+        return at >= text.length();
+    }
+
+    /** The character at a distance from the place, or 0 behind the end. */
+    char next(int distance) {
+        return at + distance < text.length() ? text.charAt(at + distance) : 0;
+    }
+
+    char next() {
+        return next(0);
+    }
+
+    void skip(int characters) {
+        at = Math.min(text.length(), at + characters);
+    }
+
+    /** Returns to an earlier place. */
+    void returnTo(int position) {
+        at = position;
+    }
+
+    /** Skips this text, in letters of any case, if it comes next. */
+    boolean accept(String expected) {
+        boolean found = text.regionMatches(true, at, expected, 0, expected.length());
+        at += found ? expected.length() : 0;
+        return found;
+    }
+
+    /** Skips spaces and then this text, or refuses the query. */
+    void expect(String expected) {
+        skipSpaces();
+        if (!accept(expected)) {
+            throw error();
+        }
+    }
+
+    void skipSpaces() {
+        while (!isAtEnd() && isSpace(next())) {
+            at++;
+        }
+    }
+
+    /** Skips spaces and separating marks, but not the arrow before attributes or KNN. */
+    void skipSeparators() {
+        while (!isAtEnd() && SEPARATORS.indexOf(next()) >= 0 && !isAtArrow()) {
+            at++;
+        }
+    }
+
+    private boolean isAtArrow() {
+        return next() == '=' && (isBefore('{') || isBefore('['));
+    }
+
+    /** Whether an arrow and this bracket come next. */
+    boolean isBefore(char bracket) {
+        int index = at;
+        while (index < text.length() && isSpace(text.charAt(index))) {
+            index++;
+        }
+        if (!text.startsWith("=>", index)) {
+            return false;
+        }
+        index += 2;
+        while (index < text.length() && isSpace(text.charAt(index))) {
+            index++;
+        }
+        return index < text.length() && text.charAt(index) == bracket;
+    }
+
+    private static boolean isSpace(char character) {
+        return character == ' ' || character >= '\t' && character <= '\r';
+    }
+
+    // -- words and names
+
+    /** Whether a word comes next. A backslash makes any character a part of a word. */
+    boolean isAtWord() {
+        return !isAtEnd() && isWordCharacter(next());
+    }
+
+    private static boolean isWordCharacter(char character) {
+        return SEPARATORS.indexOf(character) < 0 && OPERATORS.indexOf(character) < 0;
+    }
+
+    /** The next word. It is empty if none comes next. */
+    String word() {
+        count();
+        StringBuilder word = new StringBuilder();
+        wordStart = at;
+        while (isAtWord()) {
+            appendUnescaped(word);
+        }
+        wordEnd = at;
+        return word.toString();
+    }
+
+    /** The next name. It may have marks that a word does not have. */
+    String name() {
+        StringBuilder name = new StringBuilder();
+        wordStart = at;
+        while (!isAtEnd() && NAME_ENDS.indexOf(next()) < 0) {
+            appendUnescaped(name);
+        }
+        wordEnd = at;
+        if (name.isEmpty()) {
+            throw error();
+        }
+        return name.toString();
+    }
+
+    /** The text up to one of these characters, without escapes. */
+    String until(String ends) {
+        count();
+        StringBuilder part = new StringBuilder();
+        while (ends.indexOf(next()) < 0) {
+            if (isAtEnd()) {
+                throw error();
+            }
+            appendUnescaped(part);
+        }
+        return part.toString();
+    }
+
+    boolean isAtWildcard() {
+        return next() == 'w' && next(1) == '\'';
+    }
+
+    /** The pattern in {@code w'h?l*'}. Its backslashes stay, because they keep a question mark from being a pattern. */
+    String wildcard() {
+        count();
+        int start = at + 2;
+        at = start;
+        while (next() != '\'') {
+            if (isAtEnd()) {
+                throw error();
+            }
+            skip(next() == '\\' ? 2 : 1);
+        }
+        at++;
+        return text.substring(start, at - 1);
+    }
+
+    private void count() {
+        count(1);
+    }
+
+    /** Counts the words of a parameter as those of the query. */
+    void countWordsOf(QueryText parameter) {
+        count(parameter.words);
+    }
+
+    private void count(int more) {
+        words += more;
+        if (words > WORDS_MAX) {
+            throw new CommandException("Query has more than " + WORDS_MAX + " words");
+        }
+    }
+
+    private void appendUnescaped(StringBuilder to) {
+        if (next() == '\\' && at + 1 < text.length()) {
+            at++;
+        }
+        to.append(next());
+        at++;
+    }
+
+    // -- parameters
+
+    /** The value of the parameter whose name comes next, behind its dollar sign. */
+    String parameter() {
+        expect("$");
+        count();
+        String name = name();
+        String value = parameters.get(name);
+        if (value == null) {
+            throw new CommandException("No such parameter `" + name + "`");
+        }
+        return value;
+    }
+
+    /** The value of an option or attribute. It may be a parameter. */
+    String value() {
+        skipSpaces();
+        if (next() == '$') {
+            return parameter();
+        }
+        int start = at;
+        while (!isAtEnd() && VALUE_ENDS.indexOf(next()) < 0) {
+            at++;
+        }
+        if (at == start) {
+            throw error();
+        }
+        count();
+        return text.substring(start, at);
+    }
+
+    /** The next number. It may be a parameter. */
+    double number() {
+        skipSpaces();
+        int start = at;
+        boolean isParameter = next() == '$';
+        String value = value();
+        double number = Numbers.parse(value);
+        if (Double.isNaN(number) && isParameter) {
+            throw new CommandException("Invalid numeric value (" + value + ") for parameter `" + text.substring(start + 1, at) + "`");
+        } else if (Double.isNaN(number)) {
+            at = start;
+            throw error();
+        }
+        return number;
+    }
+
+    // -- errors
+
+    /** The error for what comes next. */
+    CommandException error() {
+        int offset = at;
+        if (isAtWord()) {
+            word();
+        }
+        return error(offset, text.substring(wordStart, wordEnd));
+    }
+
+    /** The error for something that this dialect does not have. */
+    CommandException unknownArrow() {
+        skipSpaces();
+        return error(at, text.substring(at + 1, at + 3));
+    }
+
+    private static CommandException error(int offset, String near) {
+        return new CommandException("Syntax error at offset " + offset + " near " + near.substring(0, Math.min(ECHO_MAX, near.length())));
+    }
+}

@@ -1,0 +1,111 @@
+package io.granary.modules.search.query;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Parses words, patterns for words, and phrases. It drops stop words, but not those in phrases. */
+final class WordParser {
+
+    /** The most changes of a letter in a word between percent signs. */
+    private static final int CHANGES_MAX = 3;
+
+    private final QueryText text;
+    private final WordOptions options;
+    /** The names of the fields in which words count at the present place; null for all. */
+    private @Nullable List<String> fields;
+
+    WordParser(QueryText text, WordOptions options) {
+        this.text = text;
+        this.options = options;
+        fields = options.fields();
+    }
+
+    /** Parses a part whose words must be in one of these fields. */
+    Query within(List<String> names, Supplier<Query> part) {
+        List<String> outer = fields;
+        fields = outer == null ? names : names.stream().filter(outer::contains).toList();
+        Query parsed = part.get();
+        fields = outer;
+        return parsed;
+    }
+
+    /** What comes next. It is {@link Query.None} for a stop word. */
+    Query next() {
+        return switch (text.next()) {
+            case '"' -> phrase();
+            case '%' -> word(fuzzy());
+            case '*' -> word(ending());
+            default -> text.isAtWildcard() ? word(new Term.Wildcard(text.wildcard())) : beginning();
+        };
+    }
+
+    private Query word(Term term) {
+        return new Query.Word(fields, term, options.verbatim());
+    }
+
+    private Query beginning() {
+        String word = required();
+        return text.accept("*") ? word(new Term.Prefix(word)) : exact(word);
+    }
+
+    private String required() {
+        if (!text.isAtWord()) {
+            throw text.error();
+        }
+        return text.word();
+    }
+
+    private Query exact(String word) {
+        return options.isStopWord().test(word) ? new Query.None() : word(new Term.Exact(word));
+    }
+
+    private Term ending() {
+        text.skip(1);
+        String word = required();
+        return text.accept("*") ? new Term.Contains(word) : new Term.Suffix(word);
+    }
+
+    private Term fuzzy() {
+        int changes = 0;
+        while (changes < CHANGES_MAX && text.accept("%")) {
+            changes++;
+        }
+        String word = required();
+        text.expect("%".repeat(changes));
+        return new Term.Fuzzy(word, changes);
+    }
+
+    /** The words between quotes. Other marks only separate them there. */
+    private Query phrase() {
+        text.skip(1);
+        List<Query.Word> words = new ArrayList<>();
+        while (!text.accept("\"")) {
+            if (text.isAtEnd()) {
+                throw text.error();
+            } else if (text.isAtWord()) {
+                words.add(new Query.Word(fields, new Term.Exact(text.word()), true));
+            } else {
+                text.skip(1);
+            }
+        }
+        return new Query.Phrase(fields, List.copyOf(words), 0, true);
+    }
+
+    /** The words of a parameter. Its marks only separate them. */
+    Query parameter() {
+        QueryText value = new QueryText(text.parameter(), Map.of());
+        List<Query> words = new ArrayList<>();
+        while (!value.isAtEnd()) {
+            if (!value.isAtWord()) {
+                value.skip(1);
+            } else {
+                words.add(exact(value.word()));
+            }
+        }
+        text.countWordsOf(value);
+        return Query.all(words);
+    }
+}

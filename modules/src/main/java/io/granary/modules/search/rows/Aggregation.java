@@ -1,0 +1,136 @@
+package io.granary.modules.search.rows;
+
+import io.granary.modules.search.expression.MissingValueException;
+import io.granary.resp.ReplyWriter;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.keyspace.HeapShare;
+import io.granary.slots.packed.NativeBytes;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request of FT.AGGREGATE or FT.HYBRID. Its reply consists of one part, or of several parts with a cursor. Each part is written in steps, between which
+ * other clients are served.
+ */
+public final class Aggregation implements AutoCloseable {
+
+    /** The longest part of a reply that is written in several steps. */
+    private static final long PART_BYTES_MAX = 1L << 28;
+
+    private static final int MEGABYTE = 1 << 20;
+
+    private final Documents documents;
+    private final RowMemory memory;
+    private final Run run;
+    private final Pipeline pipeline;
+    private final ReplyForm form;
+
+    /** The rows that earlier steps of this part have written; null before the first pause. */
+    private @Nullable NativeBytes earlier;
+    private long rows;
+    private boolean timedOut;
+
+    /** Throws the error of the first step that cannot run. */
+    public Aggregation(List<Step> steps, Documents documents, ReplyForm form, HeapShare share, RandomGenerator random) {
+        this.documents = documents;
+        this.form = form;
+        memory = new RowMemory(share);
+        run = new Run(memory, random);
+        pipeline = new Pipeline(steps, documents, run);
+        memory.take(documents.bytes());
+    }
+
+    /** How a call of {@link #write} has ended. */
+    public enum Outcome {
+        /** Nothing is written. The caller serves other clients and calls again. */
+        PAUSED,
+        /** A part is written, and there may be more. */
+        PART,
+        /** The last part is written. */
+        LAST
+    }
+
+    /** The time of the request is over: the next step writes what is there. */
+    public void timeOut() {
+        timedOut = true;
+        run.endReading();
+    }
+
+    /**
+     * Writes the next part of the reply.
+     *
+     * @param max the most rows of this part
+     */
+    public Outcome write(ReplyWriter reply, long max, RandomGenerator random, long nowMs) {
+        documents.refresh(nowMs);
+        run.proceed(random);
+        long start = reply.buffer().mark();
+        RowReply out = new RowReply(reply, pipeline.names(), form.wrapsRows(reply));
+        form.begin(reply);
+        long mark = reply.buffer().mark();
+        Row row = null;
+        while (rows < max && (row = next()) != null) {
+            if (rows++ == 0) {
+                form.count(reply, run.count);
+            }
+            out.write(row);
+        }
+        boolean isLast = rows < max;
+        if (isLast && run.isPaused()) {
+            keep(reply, mark);
+            reply.buffer().rewind(start);
+            return Outcome.PAUSED;
+        }
+        if (rows == 0) {
+            form.count(reply, run.count);
+        }
+        if (earlier == null) {
+            form.rowsBefore(reply, mark, rows);
+        } else {
+            keep(reply, mark);
+            form.rowsBefore(reply, mark, rows);
+            reply.raw(earlier.segment(), earlier.length());
+            freeEarlier();
+        }
+        form.end(reply, run.count, timedOut, nowMs);
+        rows = 0;
+        run.count = 0;
+        return isLast ? Outcome.LAST : Outcome.PART;
+    }
+
+    /** The next row. As in Redis, the reply ends at a row that lacks a field of an expression, unless it is the first row. */
+    private @Nullable Row next() {
+        try {
+            return pipeline.next();
+        } catch (MissingValueException missing) {
+            if (rows == 0) {
+                throw missing;
+            }
+            return null;
+        }
+    }
+
+    /** Moves the rows behind the mark to those of earlier steps. */
+    private void keep(ReplyWriter reply, long mark) {
+        NativeBytes kept = earlier == null ? NativeBytes.shared() : earlier;
+        earlier = kept;
+        if (kept.length() + reply.buffer().size() - mark > PART_BYTES_MAX) {
+            throw new CommandException("The reply is longer than " + PART_BYTES_MAX / MEGABYTE + " MB. Use LIMIT or WITHCURSOR");
+        }
+        reply.buffer().cut(mark, rowsOfStep -> kept.append(rowsOfStep, 0, rowsOfStep.byteSize()));
+    }
+
+    private void freeEarlier() {
+        if (earlier != null) {
+            earlier.close();
+            earlier = null;
+        }
+    }
+
+    @Override
+    public void close() {
+        freeEarlier();
+        memory.close();
+    }
+}

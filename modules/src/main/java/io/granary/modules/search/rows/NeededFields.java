@@ -1,0 +1,55 @@
+package io.granary.modules.search.rows;
+
+import io.granary.modules.search.expression.Expression;
+import io.granary.modules.search.rows.Step.Loaded;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * What steps read of documents.
+ *
+ * @param sortKeys the fields that they need in the form for sorting, first the computed ones
+ * @param fields the sources that LOAD names
+ * @param all whether they have {@code LOAD *}
+ */
+public record NeededFields(List<String> sortKeys, List<String> fields, boolean all) {
+
+    public static NeededFields of(List<Step> steps, Documents documents) {
+        Set<String> known = new LinkedHashSet<>(documents.computed());
+        Set<String> loaded = new LinkedHashSet<>();
+        boolean all = false;
+        for (Step step : steps) {
+            List<String> named = new ArrayList<>();
+            switch (step) {
+                case Step.Load load -> load.fields().stream().map(Loaded::source).forEach(loaded::add);
+                case Step.LoadAll _ -> all = true;
+                case Step.Apply apply -> addOperands(apply.expression(), named);
+                case Step.Filter filter -> addOperands(filter.expression(), named);
+                case Step.SortBy sortBy -> sortBy.keys().forEach(key -> named.add(key.name()));
+                case Step.GroupBy groupBy -> {
+                    named.addAll(groupBy.names());
+                    groupBy.reductions().forEach(reduction -> reduction.arguments().stream().map(Step::name).forEach(named::add));
+                }
+                case Step.Limit _ -> { }
+            }
+            named.stream().filter(documents::isKnown).forEach(known::add);
+            if (all) {
+                // behind LOAD *, steps read fields as LOAD does
+                loaded.addAll(named);
+            }
+            if (step instanceof Step.GroupBy) {
+                break;
+            }
+        }
+        return new NeededFields(List.copyOf(known), List.copyOf(loaded), all);
+    }
+
+    private static void addOperands(String expression, List<String> named) {
+        Expression.of(expression, name -> {
+            named.add(name);
+            return 0;
+        });
+    }
+}

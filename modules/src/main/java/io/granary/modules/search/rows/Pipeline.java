@@ -1,0 +1,219 @@
+package io.granary.modules.search.rows;
+
+import io.granary.modules.search.expression.Expression;
+import io.granary.modules.search.rows.Step.Reduction;
+import io.granary.slots.command.CommandException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The steps of a request, one behind the other. APPLY, FILTER, GROUPBY and SORTBY load the fields that they need and that no earlier step has
+ * loaded. Behind GROUPBY there are no documents any more, so each field must come from an earlier step.
+ */
+final class Pipeline {
+
+    /** The number of rows behind SORTBY if neither MAX nor LIMIT tells it. */
+    private static final int SORTED_DEFAULT = 10;
+
+    private final Documents documents;
+    private final Run run;
+    private final Columns columnsOfDocuments = new Columns();
+    private Columns columns = columnsOfDocuments;
+    private Rows rows = this::read;
+    private boolean loadsAll;
+    private boolean hasEnded;
+
+    /** Throws the error of the first step that cannot run. */
+    Pipeline(List<Step> steps, Documents documents, Run run) {
+        this.documents = documents;
+        this.run = run;
+        documents.computed().forEach(this::loadSortKey);
+        for (int i = 0; i < steps.size(); i++) {
+            add(steps.get(i), i + 1 < steps.size() ? steps.get(i + 1) : null);
+        }
+    }
+
+    /** The names of the fields of the rows behind the last step. */
+    List<String> names() {
+        return columns.names();
+    }
+
+    /** The next row behind the last step; null as for {@link Rows#next}. */
+    @Nullable Row next() {
+        return rows.next();
+    }
+
+    private @Nullable Row read() {
+        if (!run.mayRead()) {
+            return null;
+        }
+        int document = documents.next();
+        if (document == Documents.END) {
+            run.count += hasEnded ? 0 : documents.unread();
+            hasEnded = true;
+            return null;
+        }
+        run.count++;
+        return new Row(document, columnsOfDocuments.names().size());
+    }
+
+    private void add(Step step, @Nullable Step following) {
+        switch (step) {
+            case Step.Load load -> {
+                requireDocuments();
+                load.fields().forEach(this::load);
+            }
+            case Step.LoadAll _ -> {
+                requireDocuments();
+                loadsAll = true;
+                each(row -> row.others(documents.all(row.document)));
+            }
+            case Step.Apply apply -> {
+                Expression expression = Expression.of(apply.expression(), this::operand);
+                int column = columns.add(apply.name());
+                each(row -> row.set(column, expression.evaluate(row)));
+            }
+            case Step.Filter filter -> filter(Expression.of(filter.expression(), this::operand));
+            case Step.GroupBy groupBy -> group(groupBy);
+            case Step.SortBy sortBy -> sort(sortBy, following);
+            case Step.Limit limit -> rows = new Limiting(rows, limit.offset(), limit.count());
+        }
+    }
+
+    /** Adds a step that changes each row. */
+    private void each(Consumer<Row> change) {
+        Rows source = rows;
+        rows = () -> {
+            Row row = source.next();
+            if (row != null) {
+                change.accept(row);
+            }
+            return row;
+        };
+    }
+
+    private void filter(Expression condition) {
+        Rows source = rows;
+        rows = () -> {
+            Row row = source.next();
+            while (row != null && !condition.evaluate(row).isTrue()) {
+                row = source.next();
+            }
+            return row;
+        };
+    }
+
+    // -- fields of documents
+
+    private boolean hasDocuments() {
+        return columns == columnsOfDocuments;
+    }
+
+    private void requireDocuments() {
+        if (!hasDocuments()) {
+            throw new CommandException("LOAD cannot stand behind GROUPBY");
+        }
+    }
+
+    private int load(Step.Loaded field) {
+        int column = columns.add(field.name());
+        each(row -> row.set(column, documents.field(row.document, field.source())));
+        return column;
+    }
+
+    private int loadSortKey(String name) {
+        int column = columns.add(name);
+        each(row -> row.set(column, documents.sortKey(row.document, name)));
+        return column;
+    }
+
+    /** Whether {@code LOAD *} has found all fields of hashes. Of JSON documents it finds only {@code $}. */
+    private boolean isLoaded(String name) {
+        return hasDocuments() && loadsAll && (documents.areHashes() || name.equals("$"));
+    }
+
+    /** The column of a field that APPLY or FILTER names. */
+    private int operand(String name) {
+        int column = columns.find(name);
+        if (column >= 0) {
+            return column;
+        }
+        if (isLoaded(name)) {
+            return load(new Step.Loaded(name, name));
+        }
+        if (hasDocuments() && documents.isSortable(name)) {
+            return loadSortKey(name);
+        }
+        throw new CommandException("Property `" + name + "` not loaded nor in pipeline");
+    }
+
+    /** The column of a field that another step names; -1 if there is none. */
+    private int find(String name) {
+        int column = columns.find(name);
+        if (column >= 0 || !hasDocuments()) {
+            return column;
+        }
+        if (documents.isKnown(name)) {
+            return loadSortKey(name);
+        }
+        return isLoaded(name) ? load(new Step.Loaded(name, name)) : -1;
+    }
+
+    // -- steps that collect rows
+
+    private void group(Step.GroupBy groupBy) {
+        int[] keys = new int[groupBy.names().size()];
+        for (int i = 0; i < keys.length; i++) {
+            keys[i] = find(groupBy.names().get(i));
+            if (keys[i] < 0) {
+                throw new CommandException("No such property `" + groupBy.names().get(i) + "`");
+            }
+        }
+        Reducers reducers = new Reducers(this::argument, columns, run);
+        List<Supplier<Reducer>> made = new ArrayList<>();
+        groupBy.reductions().forEach(each -> made.add(reducers.of(each)));
+        Columns results = new Columns();
+        groupBy.names().forEach(name -> addResult(results, name));
+        groupBy.reductions().stream().map(Reduction::name).forEach(name -> addResult(results, name));
+        rows = new Groups(rows, run, keys, made, results);
+        columns = results;
+    }
+
+    private static void addResult(Columns results, String name) {
+        if (results.find(name) >= 0) {
+            throw new CommandException("Property `" + name + "` specified more than once");
+        }
+        results.add(name);
+    }
+
+    /** The column of an argument of a reducer. */
+    private int argument(String argument) {
+        String name = Step.name(argument);
+        int column = find(name);
+        if (column < 0) {
+            throw new CommandException("Property is not present in document or pipeline: `" + name + "`");
+        }
+        return column;
+    }
+
+    private void sort(Step.SortBy sortBy, @Nullable Step following) {
+        List<Sorting.Key> keys = new ArrayList<>();
+        for (Step.SortKey key : sortBy.keys()) {
+            int column = find(key.name());
+            if (column < 0) {
+                throw new CommandException("Property `" + key.name() + "` not loaded nor in schema");
+            }
+            keys.add(new Sorting.Key(column, key.descending()));
+        }
+        long max = sortBy.max() == 0 ? Long.MAX_VALUE : sortBy.max();
+        if (following instanceof Step.Limit limit) {
+            max = max == Step.SortBy.NO_MAX ? limit.offset() + limit.count() : Math.min(max, limit.offset() + limit.count());
+        } else if (max == Step.SortBy.NO_MAX) {
+            max = SORTED_DEFAULT;
+        }
+        rows = new Sorting(rows, run, keys, max);
+    }
+}

@@ -1,0 +1,127 @@
+package io.granary.modules.search.schema;
+
+import io.granary.modules.vector.graph.Metric;
+import io.granary.slots.command.CommandException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The vectors of a field.
+ *
+ * @param links M
+ * @param construction EF_CONSTRUCTION
+ * @param effort EF_RUNTIME; 0 if it is not given
+ */
+public record VectorForm(
+        Algorithm algorithm, Component component, int dimension, Metric metric, int links, int construction, int effort) {
+
+    /** The most components. */
+    public static final int DIMENSION_MAX = 32768;
+
+    private static final int LINKS_DEFAULT = 16;
+    private static final int LINKS_MAX = 1024;
+    private static final int CONSTRUCTION_DEFAULT = 200;
+
+    public enum Algorithm {
+        FLAT,
+        HNSW
+    }
+
+    /** The type of a component in the bytes of a vector. */
+    public enum Component {
+        FLOAT32(4),
+        FLOAT64(8),
+        FLOAT16(2),
+        BFLOAT16(2),
+        INT8(1),
+        UINT8(1);
+
+        public final int bytes;
+
+        Component(int bytes) {
+            this.bytes = bytes;
+        }
+    }
+
+    /** The number of bytes of a vector in a hash and in a query. */
+    public int bytes() {
+        return dimension * component.bytes;
+    }
+
+    /** Parses what follows the word VECTOR. */
+    static VectorForm parse(Words words) {
+        String name = words.take("vector similarity algorithm", "an argument").toUpperCase(Locale.ROOT);
+        if (!name.equals("FLAT") && !name.equals("HNSW")) {
+            throw new CommandException("Bad arguments for vector similarity algorithm: " + name + " is not supported");
+        }
+        Algorithm algorithm = Algorithm.valueOf(name);
+        Words options = new Words(words.list("vector similarity number of parameters"));
+        if (options.left() % 2 != 0) {
+            throw new CommandException("Bad number of arguments for vector similarity index: got " + options.left() + " but expected even number");
+        }
+        @Nullable Component component = null;
+        @Nullable Metric metric = null;
+        int dimension = 0;
+        int links = LINKS_DEFAULT;
+        int construction = CONSTRUCTION_DEFAULT;
+        int effort = 0;
+        while (options.hasNext()) {
+            String option = options.take(name, "an option").toUpperCase(Locale.ROOT);
+            String about = "vector similarity " + name + " index " + option;
+            boolean graph = algorithm == Algorithm.HNSW;
+            if (option.equals("TYPE")) {
+                component = one(Component.values(), options, about);
+            } else if (option.equals("DIM")) {
+                dimension = options.number(about, 1, DIMENSION_MAX);
+            } else if (option.equals("DISTANCE_METRIC")) {
+                metric = one(Metric.values(), options, about);
+            } else if (graph && option.equals("M")) {
+                links = options.number(about, 1, LINKS_MAX);
+            } else if (graph && option.equals("EF_CONSTRUCTION")) {
+                construction = options.number(about, 1, Integer.MAX_VALUE);
+            } else if (graph && option.equals("EF_RUNTIME")) {
+                effort = options.number(about, 1, Integer.MAX_VALUE);
+            } else if (IGNORED.contains(option) || graph && option.equals("EPSILON")) {
+                options.take(about, "an argument");
+            } else {
+                throw new CommandException("Bad arguments for algorithm " + name + ": " + option);
+            }
+        }
+        return new VectorForm(
+                algorithm, given(component, name, "TYPE"), given(dimension == 0 ? null : dimension, name, "DIM"),
+                given(metric, name, "DISTANCE_METRIC"), links, construction, effort);
+    }
+
+    /** Hints about memory, which has another form here. EPSILON has no effect either, because a search for a range finds all vectors. */
+    private static final List<String> IGNORED = List.of("INITIAL_CAP", "BLOCK_SIZE");
+
+    private static <T> T given(@Nullable T value, String algorithm, String option) {
+        if (value == null) {
+            throw new CommandException(
+                    "Missing mandatory parameter: cannot create " + algorithm + " index without specifying " + option + " argument");
+        }
+        return value;
+    }
+
+    private static <E extends Enum<E>> E one(E[] values, Words options, String about) {
+        String word = options.take(about, "an argument");
+        for (E each : values) {
+            if (each.name().equalsIgnoreCase(word)) {
+                return each;
+            }
+        }
+        throw new CommandException("Bad arguments for " + about + ": Invalid argument");
+    }
+
+    /** The facts of FT.INFO: names and values, which are texts or integers. */
+    public List<Object> facts() {
+        List<Object> facts = new ArrayList<>(List.of(
+                "algorithm", algorithm.name(), "data_type", component.name(), "dim", dimension, "distance_metric", metric.name()));
+        if (algorithm == Algorithm.HNSW) {
+            facts.addAll(List.of("M", links, "ef_construction", construction));
+        }
+        return facts;
+    }
+}

@@ -1,0 +1,33 @@
+package io.granary.modules.vector.graph;
+
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+
+/** The dot product of a vector in the heap and one in a segment. */
+public final class FloatProduct {
+
+    private static final ValueLayout.OfFloat FLOAT = ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+    private FloatProduct() {}
+
+    /** Several sums let the processor work on several products at once. */
+    public static float of(float[] vector, MemorySegment memory, long at) {
+        float a = 0;
+        float b = 0;
+        float c = 0;
+        float d = 0;
+        int i = 0;
+        for (; i < vector.length - 3; i += 4) {
+            long from = at + (long) i * Float.BYTES;
+            a += vector[i] * memory.get(FLOAT, from);
+            b += vector[i + 1] * memory.get(FLOAT, from + 4);
+            c += vector[i + 2] * memory.get(FLOAT, from + 8);
+            d += vector[i + 3] * memory.get(FLOAT, from + 12);
+        }
+        for (; i < vector.length; i++) {
+            a += vector[i] * memory.get(FLOAT, at + (long) i * Float.BYTES);
+        }
+        return a + b + (c + d);
+    }
+}

@@ -1,0 +1,71 @@
+package io.granary.modules.json;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.granary.modules.WithModules;
+import io.granary.resp.Frame;
+import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.transcript.InProcess;
+import java.nio.charset.StandardCharsets;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Random changes of random documents have the result that the same change has on a tree of Jackson's. */
+class JsonDifferentialTest {
+
+    /** More of them, for a longer run: -Dgranary.json.seeds=1000. */
+    private static final int SEEDS = Integer.getInteger("granary.json.seeds", 40);
+
+    private static final int CHANGES = 250;
+
+    private final ObjectMapper mapper = new ObjectMapper();
+
+    /** @param textMax how long strings may be. With long ones, documents grow beyond the size of a record, and shrink again */
+    @ParameterizedTest
+    @ValueSource(ints = {10, 3000})
+    void everyChangeIsThatOfATree(int textMax) throws Exception {
+        int large = 0;
+        for (long seed = 1; seed <= SEEDS; seed++) {
+            try (InProcess server = WithModules.server(false, 0)) {
+                large += run(server, seed, textMax);
+            }
+        }
+        assertThat(large > 0).as("there were large documents").isEqualTo(textMax > 1000);
+    }
+
+    /** Returns after how many changes the document was a large one. */
+    private int run(InProcess server, long seed, int textMax) throws Exception {
+        Random random = new Random(seed);
+        JsonTree tree = new JsonTree(random, textMax);
+        ask(server, "JSON.SET", "k", "$", tree.toString());
+        int large = 0;
+        for (int i = 0; i < CHANGES; i++) {
+            JsonTree.Change change = tree.change();
+            String expected = change.reply();
+            String what = "seed " + seed + ", change " + i + ": " + String.join(" ", change.request());
+            String reply = show(ask(server, change.request().toArray(String[]::new)));
+            assertThat(reply).as(what).isEqualTo(expected);
+            JsonNode found = mapper.readTree(ask(server, "JSON.GET", "k").text().getBytes(StandardCharsets.ISO_8859_1));
+            assertThat(found).as(what).isEqualTo(tree.root());
+            SlotStore store = server.keyspace().store(0, 0);
+            long record = store.find("k".getBytes(StandardCharsets.UTF_8));
+            large += store.isLarge(record) ? 1 : 0;
+        }
+        return large;
+    }
+
+    private static Frame ask(InProcess server, String... request) {
+        return server.ask(Stream.of(request).map(word -> word.getBytes(StandardCharsets.UTF_8)).toList());
+    }
+
+    private static String show(Frame reply) {
+        return switch (reply) {
+            case Frame.Null _ -> "null";
+            case Frame.Array array -> array.items().stream().map(JsonDifferentialTest::show).toList().toString();
+            default -> new String(reply.text().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+        };
+    }}

@@ -1,4 +1,0 @@
-/**
- * One index: its documents by number, an index for each of its fields, and the evaluation of queries. It reads keys, but never changes them.
- */
-package io.granary.slots.search.index;

@@ -1,9 +1,0 @@
-package io.granary.slots.search.rows;
-
-/**
- * What FT.CURSOR READ continues.
- *
- * @param rows the number of rows of a part
- * @param idleMaxMs after this time without use, the cursor is deleted
- */
-public record Cursor(Aggregation aggregation, int rows, long idleMaxMs) {}
