@@ -101,8 +101,10 @@
          takes code that runs 20 times as often as it would usually wait for. -->
     <granary.test.one-jvm>-Djunit.jupiter.execution.parallel.enabled=true -Djunit.jupiter.execution.parallel.mode.classes.default=concurrent -Djunit.jupiter.execution.parallel.config.strategy=fixed -Djunit.jupiter.execution.parallel.config.fixed.parallelism=3 -XX:Tier4InvocationThreshold=100000 -XX:Tier4MinInvocationThreshold=20000 -XX:Tier4CompileThreshold=300000 -XX:Tier4BackEdgeThreshold=800000</granary.test.one-jvm>
     <granary.test.one-heap>3g</granary.test.one-heap>
-    <groups/>
-    <excludedGroups>soak,docker,distribution,optimized</excludedGroups>
+    <!-- The tier of the tests, and their tags. The profiles "system" and "soak" choose the other tiers. -->
+    <granary.tier>verify</granary.tier>
+    <granary.tags>!system &amp; !soak</granary.tags>
+    <granary.seed>1</granary.seed>
   </properties>
 
   <dependencyManagement>
@@ -443,8 +445,11 @@
             <argLine>${granary.jvm} ${granary.test.options} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
             <!-- Test classes run in several JVMs side by side: most tests wait for sockets and timeouts. -->
             <forkCount>${granary.test.forks}</forkCount>
-            <groups>${groups}</groups>
-            <excludedGroups>${excludedGroups}</excludedGroups>
+            <groups>(${granary.tags}) &amp; !optimized</groups>
+            <systemPropertyVariables>
+              <granary.tier>${granary.tier}</granary.tier>
+              <granary.seed>${granary.seed}</granary.seed>
+            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
             <runOrder>alphabetical</runOrder>
           </configuration>
@@ -522,11 +527,13 @@
 
   <profiles>
     <profile>
+      <!-- ./mvnw verify -Psystem: real clusters under faults, and other programs. .ci/install installs them. -->
+      <id>system</id>
+      <properties>
+        <granary.tier>system</granary.tier>
+        <granary.tags>(system | either) &amp; !soak</granary.tags>
+      </properties>
       <!-- Applications that use the packaged modules "testing" and "node", each with the library versions of its platform. -->
-      <id>applications</id>
-      <activation>
-        <property><name>!maven.test.skip</name></property>
-      </activation>
       <modules>
         <module>testing/applications/embedded-nodes</module>
         <module>testing/applications/spring-boot-3</module>
@@ -534,12 +541,9 @@
       </modules>
     </profile>
     <profile>
-      <!-- Error Prone checks all classes that .mvn/released.properties does not name, NullAway those of them in src/main.
-           A warning fails the build. A build without tests, such as that of bin/granary, has no checks either. -->
+      <!-- ./mvnw verify -Pchecks: Error Prone checks all classes that .mvn/released.properties does not name, and NullAway those of them
+           in src/main. A warning fails the build. -->
       <id>checks</id>
-      <activation>
-        <property><name>!maven.test.skip</name></property>
-      </activation>
       <properties>
         <errorprone>-Xplugin:ErrorProne
           -XepExcludedPaths:.*.java.(?:${released.classes}).java
@@ -595,6 +599,25 @@
       </properties>
       <build>
         <plugins>
+          <plugin>
+            <!-- The compiler would not look at the classes that a build without checks has compiled. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>remove-unchecked-classes</id>
+                <phase>initialize</phase>
+                <goals><goal>clean</goal></goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset><directory>${project.build.outputDirectory}</directory></fileset>
+                    <fileset><directory>${project.build.testOutputDirectory}</directory></fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>properties-maven-plugin</artifactId>
@@ -734,7 +757,7 @@
       </build>
     </profile>
     <profile>
-      <!-- ./mvnw verify -Psoak: the long runs alone, the tests tagged "soak". -->
+      <!-- ./mvnw verify -Psoak: large data, further stories, and the tests with random input again, with a new seed. -->
       <id>soak</id>
       <properties>
         <granary.test.heap>6g</granary.test.heap>
@@ -743,8 +766,10 @@
         <granary.test.options>-XX:+TieredCompilation</granary.test.options>
         <granary.test.one-jvm>-XX:+TieredCompilation</granary.test.one-jvm>
         <granary.test.one-heap>6g</granary.test.one-heap>
-        <groups>soak</groups>
-        <excludedGroups>docker</excludedGroups>
+        <granary.tier>soak</granary.tier>
+        <granary.tags>soak | seeded</granary.tags>
+        <maven.build.timestamp.format>yyMMddHHmmss</maven.build.timestamp.format>
+        <granary.seed>${maven.build.timestamp}</granary.seed>
       </properties>
     </profile>
   </profiles>

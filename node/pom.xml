@@ -147,8 +147,7 @@
             <configuration>
               <argLine>${granary.jvm} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
               <forkCount>1</forkCount>
-              <groups>optimized</groups>
-              <excludedGroups>soak</excludedGroups>
+              <groups>(${granary.tags}) &amp; optimized</groups>
             </configuration>
           </execution>
         </executions>

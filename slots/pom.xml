@@ -41,8 +41,7 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <argLine>${granary.jvm} -XX:+UseSerialGC -Xmx${granary.test.heap}</argLine>
-              <groups>optimized</groups>
-              <excludedGroups>soak</excludedGroups>
+              <groups>(${granary.tags}) &amp; optimized</groups>
             </configuration>
           </execution>
         </executions>

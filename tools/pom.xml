@@ -95,17 +95,14 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The image is made of the distribution, so its tests come behind it. So do tests that start many processes: with
-                 the AOT caches of the distribution, a process starts in a fraction of the time. The rest is for Testcontainers: no
-                 containers of its own, which would have to be pulled, and localhost even where this is a container. -->
-            <id>with-distribution</id>
+            <!-- The tests run after the packaging, with the distribution: with its AOT caches, a process starts in a fraction of the time.
+                 The variables are for Testcontainers: no containers of its own, which would have to be pulled, and localhost even where
+                 this is a container. -->
+            <id>default-test</id>
             <phase>integration-test</phase>
-            <goals><goal>test</goal></goals>
             <configuration>
               <forkCount>${granary.test.busy-forks}</forkCount>
-              <groups>docker,distribution</groups>
               <systemPropertyVariables><granary.dist>${granary.dist}</granary.dist></systemPropertyVariables>
-              <excludedGroups>soak</excludedGroups>
               <environmentVariables>
                 <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
                 <TESTCONTAINERS_CHECKS_DISABLE>true</TESTCONTAINERS_CHECKS_DISABLE>
