@@ -131,8 +131,9 @@ class AppendOnlyFileTest {
     }
 
     @ParameterizedTest
-    @EitherServer({"REDIS, yes", "REDIS, no", "GRANARY, yes", "GRANARY, no"})
-    void filesWithTimestampsAreLoaded(Kind writer, String snapshotBase) throws IOException {
+    @EitherServer({"GRANARY, GRANARY, yes", "GRANARY, REDIS, yes", "REDIS, GRANARY, yes",
+            "GRANARY, GRANARY, no", "GRANARY, REDIS, no", "REDIS, GRANARY, no"})
+    void filesWithTimestampsAreLoaded(Kind writer, Kind reader, String snapshotBase) throws IOException {
         String digest;
         try (LiveServer server = start(writer, "--aof-timestamp-enabled", "yes", "--aof-use-rdb-preamble", snapshotBase);
                 Connection client = server.connect()) {
@@ -147,10 +148,8 @@ class AppendOnlyFileTest {
             change(client, 2);
             digest = digest(server);
         }
-        for (Kind reader : List.of(Kind.GRANARY, Kind.REDIS)) {
-            try (LiveServer server = start(reader)) {
-                assertThat(digest(server)).as("%s reads the files of %s", reader, writer).isEqualTo(digest);
-            }
+        try (LiveServer server = start(reader)) {
+            assertThat(digest(server)).isEqualTo(digest);
         }
     }
 
@@ -227,8 +226,9 @@ class AppendOnlyFileTest {
         }
     }
 
-    @Test
-    void aTornEndIsCutOff() throws IOException {
+    @ParameterizedTest
+    @EitherServer
+    void aTornEndIsCutOff(Kind reader) throws IOException {
         write("a", "b");
         byte[] content = Files.readAllBytes(increment(1));
         Files.write(increment(1), Arrays.copyOf(content, content.length - 3));
@@ -237,7 +237,7 @@ class AppendOnlyFileTest {
             assertThat(node.log()).contains("!!! Truncating the AOF appendonly.aof.1.incr.aof at offset ", "Removed ");
             client.ask("SET", "c", "1");
         }
-        try (LiveServer server = start(Kind.REDIS); Connection client = server.connect()) {
+        try (LiveServer server = start(reader); Connection client = server.connect()) {
             assertThat(client.ask("EXISTS", "a", "b", "c").text()).isEqualTo("2");
         }
     }

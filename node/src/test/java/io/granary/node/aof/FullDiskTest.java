@@ -2,31 +2,35 @@ package io.granary.node.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.LiveServer;
+import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.TestNode;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A disk of 4 MB that becomes full while each kind of file is written. Skipped if the test cannot mount a file system. */
+/** A disk of 4 MB that becomes full while each kind of file is written. Only root can mount it. */
 @Timeout(60)
+@Tag("system")
+@EnabledOnOs(OS.LINUX)
 class FullDiskTest {
 
     private static final String VALUE = "x".repeat(10_000);
@@ -36,7 +40,7 @@ class FullDiskTest {
 
     @BeforeEach
     void mount() throws IOException, InterruptedException {
-        assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", folder.toString()), "no file system can be mounted");
+        run("mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", folder.toString());
     }
 
     @AfterEach
@@ -44,14 +48,10 @@ class FullDiskTest {
         run("umount", "-l", folder.toString());
     }
 
-    private static boolean run(String... words) throws IOException, InterruptedException {
-        try {
-            Process process = new ProcessBuilder(words).redirectErrorStream(true)
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
-            return process.waitFor(10, TimeUnit.SECONDS) && process.exitValue() == 0;
-        } catch (IOException _) {
-            return false;   // there is no such program
-        }
+    private static void run(String... words) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as("%s, which needs root: %s", words[0], output).isZero();
     }
 
     /** Fills the disk except for this number of bytes. */

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -76,6 +77,7 @@ final class IdleBusTest {
 
     /** A write during the rest of the lease is noticed by a tick, which then has to schedule the next one earlier. */
     @Test
+    @Tag("system")
     void theBusTicksNoFasterAfterEachRest() throws IOException {
         MovedClock clock = new MovedClock();
         CountedTicks replication = new CountedTicks();

@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster of three Granary nodes and three real redis-servers. The real redis-cli creates and checks it. */
+@Tag("system")
 final class MixedClusterTest {
 
     private static final long NODE_TIMEOUT_MS = 2000;
@@ -33,7 +35,6 @@ final class MixedClusterTest {
 
     @BeforeEach
     void form() throws IOException {
-        RedisPeer.assumeInstalled();
         for (int i = 0; i < 3; i++) {
             peers.add(RedisPeer.start(directory, NODE_TIMEOUT_MS));
         }

@@ -1,8 +1,7 @@
 package io.granary.node.cluster;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.granary.node.embedded.NodePorts;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -11,7 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** A real redis-server in cluster mode, as a peer on the bus. Also runs the real redis-cli. */
 public final class RedisPeer implements AutoCloseable {
@@ -26,16 +24,6 @@ public final class RedisPeer implements AutoCloseable {
         this.process = process;
     }
 
-    /** Skips the test if redis-server or redis-cli is not installed. */
-    public static void assumeInstalled() {
-        for (String program : List.of("redis-server", "redis-cli")) {
-            assumeTrue(
-                    Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
-                            .anyMatch(folder -> Files.isExecutable(Path.of(folder, program))),
-                    "this machine has no " + program);
-        }
-    }
-
     static RedisPeer start(Path directory, long nodeTimeoutMs) throws IOException {
         int port = NodePorts.next();
         return start(directory, port, List.of("--port", Integer.toString(port), "--cluster-node-timeout", Long.toString(nodeTimeoutMs)));
@@ -45,7 +33,7 @@ public final class RedisPeer implements AutoCloseable {
     public static RedisPeer start(Path directory, int port, List<String> directives) throws IOException {
         Path folder = Files.createDirectories(directory.resolve("redis-" + port));
         List<String> command = new ArrayList<>(
-                List.of("redis-server", "--bind", "127.0.0.1", "--save", "", "--cluster-enabled", "yes"));
+                List.of(Programs.find("redis-server").toString(), "--bind", "127.0.0.1", "--save", "", "--cluster-enabled", "yes"));
         command.addAll(directives);
         Process process = new ProcessBuilder(command)
                 .directory(folder.toFile())
@@ -59,7 +47,7 @@ public final class RedisPeer implements AutoCloseable {
     public static String cli(String... arguments) {
         try {
             List<String> command = new ArrayList<>(List.of(arguments));
-            command.addFirst("redis-cli");
+            command.addFirst(Programs.find("redis-cli").toString());
             Process cli = new ProcessBuilder(command).redirectErrorStream(true).start();
             cli.getOutputStream().close();
             byte[] output = cli.getInputStream().readAllBytes();

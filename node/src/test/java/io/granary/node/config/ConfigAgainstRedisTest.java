@@ -1,7 +1,6 @@
 package io.granary.node.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.NewerServer;
@@ -19,12 +18,14 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Sends the same CONFIG commands to redis-server and to Granary's configuration. */
+@Tag("system")
 class ConfigAgainstRedisTest {
     /** Values that are valid for some directives and invalid for others, among them the limits of many ranges. */
     private static final String[] ODD_VALUES = {
@@ -57,7 +58,6 @@ class ConfigAgainstRedisTest {
     private Configuration ours;
 
     private RedisServer start(String... arguments) throws IOException {
-        assumeTrue(RedisServer.isInstalled(), "redis-server is not installed");
         return RedisServer.start(folder, Files.writeString(folder.resolve("redis.conf"), ""), arguments);
     }
 
@@ -147,7 +147,6 @@ class ConfigAgainstRedisTest {
 
     @Test
     void aFileIsRewrittenAsRedisDoes() throws IOException, BadValueException, ConfigFileException {
-        assumeTrue(RedisServer.isInstalled(), "redis-server is not installed");
         String text = """
                 # first
                 MAXMEMORY 1gb

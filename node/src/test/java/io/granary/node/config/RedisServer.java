@@ -4,6 +4,7 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.resp.Frame;
 import io.granary.resp.FrameDecoder;
 import io.granary.resp.RequestEncoder;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -15,7 +16,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** The installed redis-server. A test can start it with files in a given folder, or run it with arguments that it refuses. */
 final class RedisServer implements AutoCloseable {
@@ -32,15 +32,10 @@ final class RedisServer implements AutoCloseable {
         this.process = process;
     }
 
-    static boolean isInstalled() {
-        return Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
-                .anyMatch(folder -> Files.isExecutable(Path.of(folder, "redis-server")));
-    }
-
     /** Runs redis-server with arguments that it refuses. */
     static Run refusing(Path folder, List<String> arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(arguments);
-        command.addFirst("redis-server");
+        command.addFirst(Programs.find("redis-server").toString());
         Path errors = folder.resolve("stderr");
         Process process = new ProcessBuilder(command).directory(folder.toFile())
                 .redirectOutput(folder.resolve("stdout").toFile()).redirectError(errors.toFile()).start();
@@ -57,8 +52,8 @@ final class RedisServer implements AutoCloseable {
     /** Starts redis-server with a configuration file, and connects to the port that is added to its arguments. */
     static RedisServer start(Path folder, Path file, String... arguments) throws IOException {
         int port = NodePorts.next();
-        List<String> command = new ArrayList<>(List.of("redis-server", file.toString(), "--bind", "127.0.0.1", "--port",
-                Integer.toString(port)));
+        List<String> command = new ArrayList<>(List.of(Programs.find("redis-server").toString(), file.toString(),
+                "--bind", "127.0.0.1", "--port", Integer.toString(port)));
         command.addAll(List.of(arguments));
         Process process = new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true)
                 .redirectOutput(folder.resolve("log").toFile()).start();

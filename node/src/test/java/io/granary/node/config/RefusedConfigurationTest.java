@@ -1,7 +1,5 @@
 package io.granary.node.config;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,10 +10,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Invalid configurations, which redis-server and Granary refuse with the same messages. */
+@Tag("system")
 class RefusedConfigurationTest {
     private static final int AT_ONCE = 8;
 
@@ -70,7 +70,6 @@ class RefusedConfigurationTest {
     }
 
     private void compare(Map<String, List<String>> runs) throws Exception {
-        assumeTrue(RedisServer.isInstalled(), "redis-server is not installed");
         SoftAssertions softly = new SoftAssertions();
         try (ExecutorService pool = Executors.newFixedThreadPool(AT_ONCE)) {
             Map<String, Future<RedisServer.Run>> started = new LinkedHashMap<>();

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.slots.transcript.Connection;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -58,6 +59,7 @@ class BlessedKeysTest {
     }
 
     @Test
+    @Tag("system")
     void memoryGroupsDoNotChangeThis() {
         try (LiveServer server = LiveServer.Kind.GRANARY.start(
                         "--maxmemory-policy", "allkeys-lru", "--memory-group", "other pattern other:*");

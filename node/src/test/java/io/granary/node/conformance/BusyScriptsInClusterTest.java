@@ -3,14 +3,11 @@ package io.granary.node.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.granary.lua.Continuation;
 import io.granary.node.embedded.EmbeddedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** In a cluster, an endless script blocks only its slot, whichever event loop another client is on. */
@@ -18,11 +15,6 @@ class BusyScriptsInClusterTest {
 
     private static final int CLIENTS = 6;
     private static final String ENDLESS = "while true do end";
-
-    @BeforeEach
-    void requireContinuations() {
-        assumeTrue(Continuation.isAvailable(), "run with --add-exports java.base/jdk.internal.vm=ALL-UNNAMED");
-    }
 
     private static EmbeddedCluster start() {
         return EmbeddedCluster.start(1, "--io-threads", "3", "--busy-reply-threshold", "20");

@@ -2,9 +2,7 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.granary.lua.Continuation;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -26,7 +24,6 @@ class BusyScriptsTest extends OnEitherServer {
 
     @BeforeEach
     void connect() {
-        assumeTrue(Continuation.isAvailable(), "run with --add-exports java.base/jdk.internal.vm=ALL-UNNAMED");
         caller = Wire.to(server);
         other = Wire.to(server);
         other.ask("CONFIG", "SET", "busy-reply-threshold", "20");

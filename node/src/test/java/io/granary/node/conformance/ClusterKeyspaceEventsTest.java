@@ -9,6 +9,7 @@ import io.granary.slots.transcript.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code cluster-keyspace-events}: one subscription gets the events of all nodes. */
@@ -81,6 +82,7 @@ class ClusterKeyspaceEventsTest {
     }
 
     @Test
+    @Tag("system")
     void aNodeOfRedisIsNotDisturbed() {
         try (LiveServer redis = LiveServer.Kind.REDIS.start("--cluster-enabled", "yes");
                 LiveServer node = LiveServer.Kind.GRANARY.startOwningAllSlots(EVENTS);

@@ -18,6 +18,7 @@ import java.util.TreeSet;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -51,11 +52,13 @@ class CommandTableTest {
     }
 
     @Test
+    @Tag("system")
     void theTableIsThatOfRedis() {
         assertSame(CommandComparison::ofInfo, "COMMAND");
     }
 
     @Test
+    @Tag("system")
     void theArgumentsAreThoseOfRedis() {
         assertSame(CommandComparison::ofDocs, "COMMAND", "DOCS");
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.slots.transcript.Connection;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** DEBUG DIGEST and DEBUG DIGEST-VALUE return the same as redis-server for the same data. */
@@ -25,6 +26,7 @@ class DatasetDigestTest {
     }
 
     @Test
+    @Tag("system")
     void theyAreThoseOfRedis() {
         try (LiveServer ours = TestNode.start(); LiveServer theirs = LiveServer.Kind.REDIS.start();
                 Connection node = ours.connect(); Connection redis = theirs.connect()) {
@@ -43,6 +45,7 @@ class DatasetDigestTest {
 
     /** In a cluster, the keys are spread over many slots. This does not change the digest. */
     @Test
+    @Tag("system")
     void slotsDoNotShow() {
         try (LiveServer ours = LiveServer.Kind.GRANARY.startOwningAllSlots();
                 LiveServer theirs = LiveServer.Kind.REDIS.start();

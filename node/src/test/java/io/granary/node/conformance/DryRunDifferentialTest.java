@@ -10,9 +10,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** ACL DRYRUN gives the same results on a node and on redis-server, for users with random rules and all commands with random arguments. */
+@Tag("system")
 class DryRunDifferentialTest {
 
     private static final int SEEDS = Integer.getInteger("granary.seeds", 25);

@@ -2,20 +2,20 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
-import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Valkey GLIDE reads from the replica in its own availability zone. */
+@Tag("system")
 class GlideTest {
 
     private static final int READS = 50;
@@ -33,8 +33,8 @@ class GlideTest {
     }
 
     private static String read(Path module, EmbeddedNode any, String zone) throws IOException, InterruptedException {
-        Process client = new ProcessBuilder("node", "src/test/resources/clients/glide-reader.js", module.toString(),
-                Integer.toString(any.port()), zone, "key", Integer.toString(READS)).redirectErrorStream(true).start();
+        Process client = new ProcessBuilder(Programs.find("node").toString(), "src/test/resources/clients/glide-reader.js",
+                module.toString(), Integer.toString(any.port()), zone, "key", Integer.toString(READS)).redirectErrorStream(true).start();
         String printed = new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(client.waitFor()).as(printed).isZero();
         return printed.strip();
@@ -42,10 +42,7 @@ class GlideTest {
 
     @Test
     void itReadsFromItsOwnZone() throws IOException, InterruptedException {
-        assumeTrue(RedisServer.isInstalled("node"), "Node.js is not installed");
-        Path module = Path.of("..", "target", "glide", "node_modules", "@valkey", "valkey-glide").toAbsolutePath().normalize();
-        assumeTrue(Files.exists(module),
-                "Valkey GLIDE is not installed (npm install --prefix target/glide @valkey/valkey-glide@2.5.2)");
+        Path module = Programs.installed("glide/node_modules/@valkey/valkey-glide");
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 2)) {
             String[] zones = {"eu-1a", "eu-1b", "eu-1c"};
             for (int i = 0; i < zones.length; i++) {

@@ -23,9 +23,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Eight consumers of a group read some streams. Meanwhile slots move, one consumer fails, and a primary fails. */
+@Tag("soak")
 class GroupsThroughFailoverTest {
 
     private static final int STREAMS = 4;

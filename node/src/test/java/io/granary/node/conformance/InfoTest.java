@@ -34,6 +34,7 @@ class InfoTest {
     }
 
     @Test
+    @Tag("system")
     void everyFieldOfRedisServerIsHereInItsSection() {
         try (LiveServer redis = LiveServer.Kind.REDIS.start(); Connection theirs = redis.connect(); Connection ours = NODE.get().connect()) {
             for (Connection server : List.of(theirs, ours)) {

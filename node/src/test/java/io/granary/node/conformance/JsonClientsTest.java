@@ -23,6 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.core.ParameterizedTypeReference;
 import org.springframework.data.redis.connection.RedisClusterConfiguration;
@@ -33,6 +34,7 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.json.Path2;
 
 /** Spring Data Redis, Jedis and Lettuce change documents on a cluster of six nodes, while a primary fails. */
+@Tag("system")
 class JsonClientsTest {
 
     private static final int DOCUMENTS = 30;

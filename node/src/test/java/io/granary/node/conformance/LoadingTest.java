@@ -170,8 +170,7 @@ class LoadingTest {
 
     @Test
     void aNodeClaimsUnassignedSlotsOfWhichItHasKeys() {
-        try (LiveServer redis = LiveServer.Kind.REDIS.start("--dir", folder.toString());
-                Connection client = redis.connect()) {
+        try (TestNode standalone = TestNode.start("--dir", folder.toString()); Connection client = standalone.connect()) {
             client.ask("SET", "foo", "bar");
             client.ask("SAVE");
         }

@@ -6,6 +6,7 @@ import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** FT.SEARCH runs in steps if it has to read many keys. */
@@ -63,6 +64,7 @@ class LongSearchTest {
     }
 
     @Test
+    @Tag("system")
     void aSearchInStepsMissesNoDocumentThatChangesMeanwhile() throws Exception {
         String vector = "a".repeat(16 * Float.BYTES);
         try (TestNode node = TestNode.start("--io-threads", "1"); Connection client = node.connect()) {

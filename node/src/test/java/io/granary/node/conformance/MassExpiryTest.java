@@ -6,6 +6,7 @@ import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.ReplicaStream;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +49,7 @@ class MassExpiryTest {
         "SADDEX, MEMBERS, '', SADD k stays, SRANDMEMBER k, \"stays\"",
         "ZADDEX, MEMBERS, 1, ZADD k 1 stays, ZRANGE k 0 -1, 1) \"stays\"",
         "ZADDEX, MEMBERS, 1, ZADD k 1 stays, ZINCRBY k 1 stays, \"2\""})
+    @Tag("system")
     void otherClientsAreServedMeanwhile(String command, String group, String score, String stays, String asked, String answer) {
         try (TestNode node = TestNode.startAt(clock, "--io-threads", "1"); Connection other = node.connect(); Wire client = Wire.to(node);
                 Wire meanwhile = Wire.to(node)) {

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -42,6 +43,7 @@ class MemoryTest {
     }
 
     @Test
+    @Tag("system")
     void statsHaveTheFieldsOfRedis() {
         try (LiveServer redis = LiveServer.Kind.REDIS.start(); Connection theirs = redis.connect()) {
             theirs.ask("SET", "a", "1");

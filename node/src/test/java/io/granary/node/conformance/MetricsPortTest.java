@@ -18,6 +18,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -95,6 +96,7 @@ class MetricsPortTest {
     }
 
     @Test
+    @Tag("system")
     void connectionsAreFewAndEndByThemselves() throws IOException {
         try (TestNode node = TestNode.start(); Connection client = node.connect()) {
             int port = Scrape.open(client);
@@ -172,6 +174,7 @@ class MetricsPortTest {
     }
 
     @Test
+    @Tag("system")
     void anEventLoopThatHangsIsTold() throws Exception {
         try (TestNode node = TestNode.start("--io-threads", "1"); Connection client = node.connect()) {
             int port = Scrape.open(client);

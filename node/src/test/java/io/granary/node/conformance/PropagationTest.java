@@ -19,9 +19,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** For the same requests, a node and redis-server send their replicas the same bytes, except for times. */
+@Tag("system")
 class PropagationTest {
 
     private static final int SEEDS = Integer.getInteger("granary.seeds", 40);

@@ -21,9 +21,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Job queues: many clients wait for elements of lists. Meanwhile slots move, and a primary fails. */
+@Tag("soak")
 class QueuesThroughFailoverTest {
 
     private static final int WORKERS = 1000;

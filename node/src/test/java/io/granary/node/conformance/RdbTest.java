@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -89,6 +90,7 @@ class RdbTest {
     }
 
     @Test
+    @Tag("system")
     void redisTakesOurPayloads() {
         try (LiveServer ours = TestNode.start(); LiveServer theirs = LiveServer.Kind.REDIS.start()) {
             payloadsGo(ours, theirs);
@@ -100,6 +102,7 @@ class RdbTest {
     }
 
     @Test
+    @Tag("system")
     void weTakeThePayloadsOfRedis() {
         try (LiveServer ours = TestNode.start(); LiveServer theirs = LiveServer.Kind.REDIS.start()) {
             payloadsGo(theirs, ours);
@@ -174,12 +177,14 @@ class RdbTest {
     }
 
     @Test
+    @Tag("system")
     void redisOpensOurFile() throws IOException {
         redisReadsOurFile(true, true);
         redisReadsOurFile(false, false);
     }
 
     @Test
+    @Tag("system")
     void weReadTheFileOfRedis() throws IOException {
         Map<String, String> values = values(8);
         try (LiveServer redis = LiveServer.Kind.REDIS.start("--dir", folder.toString());

@@ -2,10 +2,10 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
+import io.granary.slots.tier.Programs;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,12 +17,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The real redis_exporter reads a node without errors. Its metrics equal those of the node's own metrics port. */
+@Tag("system")
 class RedisExporterTest {
 
     private static final String PROGRAM = "prometheus-redis-exporter";
@@ -42,13 +42,6 @@ class RedisExporterTest {
 
     @TempDir
     private Path folder;
-
-    @BeforeAll
-    static void thereIsAnExporter() {
-        boolean installed = Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
-                .anyMatch(each -> Files.isExecutable(Path.of(each, PROGRAM)));
-        assumeTrue(installed, PROGRAM + " is not installed: apt install " + PROGRAM);
-    }
 
     @Test
     void aNodeAloneIsRead() throws IOException {
@@ -119,7 +112,7 @@ class RedisExporterTest {
         int own = NodePorts.next();
         Path log = folder.resolve("exporter-" + port + ".log");
         Process exporter = new ProcessBuilder(
-                PROGRAM, "-redis.addr", "redis://127.0.0.1:" + port, "-web.listen-address", "127.0.0.1:" + own,
+                Programs.find(PROGRAM).toString(), "-redis.addr", "redis://127.0.0.1:" + port, "-web.listen-address", "127.0.0.1:" + own,
                 "-include-system-metrics")
                 .redirectErrorStream(true).redirectOutput(log.toFile()).start();
         try {

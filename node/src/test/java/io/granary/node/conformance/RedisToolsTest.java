@@ -2,9 +2,9 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -16,12 +16,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The command line tools of Redis, as real processes, with a cluster of three nodes and with a single node. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class RedisToolsTest {
 
     private static final int SECONDS_MAX = 60;
@@ -37,8 +39,6 @@ class RedisToolsTest {
 
     @BeforeAll
     void start() {
-        assumeTrue(Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
-                .anyMatch(path -> Files.isExecutable(Path.of(path, "redis-benchmark"))), "redis-tools are not installed");
         cluster = EmbeddedCluster.start(3);
         port = Integer.toString(cluster.node(0).port());
     }
@@ -70,7 +70,7 @@ class RedisToolsTest {
     }
 
     private Run cli(String input, String... options) {
-        List<String> command = new ArrayList<>(List.of("redis-cli", "-p", port));
+        List<String> command = new ArrayList<>(List.of(program("redis-cli"), "-p", port));
         command.addAll(List.of(options));
         return run(input, command.toArray(String[]::new));
     }
@@ -115,7 +115,7 @@ class RedisToolsTest {
     }
 
     private void assertIsSnapshot(Path file, int keys) {
-        Run check = run("", "redis-check-rdb", file.toString());
+        Run check = run("", program("redis-check-rdb"), file.toString());
         assertThat(check.output()).contains("RDB looks OK!").contains("] " + keys + " keys read");
         assertThat(check.status()).isZero();
     }
@@ -124,14 +124,14 @@ class RedisToolsTest {
     void redisCliFetchesASnapshot() {
         try (TestNode node = TestNode.start("--repl-diskless-sync-delay", "0")) {
             String one = Integer.toString(node.port());
-            run("DEBUG POPULATE 1000\n", "redis-cli", "-p", one);
+            run("DEBUG POPULATE 1000\n", program("redis-cli"), "-p", one);
             Path file = folder.resolve("snapshot.rdb");
-            Run fetched = run("", "redis-cli", "-p", one, "--rdb", file.toString());
+            Run fetched = run("", program("redis-cli"), "-p", one, "--rdb", file.toString());
             assertThat(fetched.output()).contains("Transfer finished with success");
             assertThat(fetched.status()).isZero();
             assertIsSnapshot(file, 1000);
             Path functions = folder.resolve("functions.rdb");
-            run("", "redis-cli", "-p", one, "--functions-rdb", functions.toString());
+            run("", program("redis-cli"), "-p", one, "--functions-rdb", functions.toString());
             assertIsSnapshot(functions, 0);
         }
     }
@@ -148,7 +148,7 @@ class RedisToolsTest {
         try (Stream<Path> files = Files.list(backup)) {
             List<Path> snapshots = files.filter(file -> file.toString().endsWith(".rdb")).toList();
             assertThat(snapshots).hasSize(3);
-            assertThat(snapshots.stream().map(file -> run("", "redis-check-rdb", file.toString()).output()).toList())
+            assertThat(snapshots.stream().map(file -> run("", program("redis-check-rdb"), file.toString()).output()).toList())
                     .allMatch(output -> output.contains("RDB looks OK!")).anyMatch(output -> output.contains("] 3 keys read"));
         }
     }
@@ -157,11 +157,11 @@ class RedisToolsTest {
     void redisCliListensToTheStream() throws IOException, InterruptedException {
         try (TestNode node = TestNode.start("--repl-diskless-sync-delay", "0")) {
             Path out = folder.resolve("stream");
-            Process listening = new ProcessBuilder("redis-cli", "-p", Integer.toString(node.port()), "--replica")
+            Process listening = new ProcessBuilder(program("redis-cli"), "-p", Integer.toString(node.port()), "--replica")
                     .redirectErrorStream(true).redirectOutput(out.toFile()).start();
             try {
                 await().until(() -> Files.readString(out).contains("sending REPLCONF ACK 0"));
-                run("SET a 1\nEXPIRE a 100\n", "redis-cli", "-p", Integer.toString(node.port()));
+                run("SET a 1\nEXPIRE a 100\n", program("redis-cli"), "-p", Integer.toString(node.port()));
                 await().until(() -> Files.readString(out).contains("\"PEXPIREAT\",\"a\","));
                 assertThat(Files.readString(out)).contains("\"SET\",\"a\",\"1\"");
             } finally {
@@ -173,7 +173,7 @@ class RedisToolsTest {
 
     @Test
     void redisBenchmarkEndsWithoutAnError() {
-        Run run = run("", "redis-benchmark", "-p", port, "--cluster", "-n", "20000", "-P", "16", "-c", "20", "-t",
+        Run run = run("", program("redis-benchmark"), "-p", port, "--cluster", "-n", "20000", "-P", "16", "-c", "20", "-t",
                 "set,get,incr", "-r", "1000", "-q");
         assertThat(run.output()).contains("Cluster has 3 master nodes:")
                 .containsPattern("SET: \\d+\\.\\d\\d requests per second")
@@ -190,16 +190,16 @@ class RedisToolsTest {
             for (int i = 0; i < 1000; i++) {
                 requests.append("*3\r\n$3\r\nSET\r\n$5\r\nk").append(1000 + i).append("\r\n$2\r\nvv\r\n");
             }
-            assertThat(run(requests.toString(), "redis-cli", "-p", one, "--pipe").output())
+            assertThat(run(requests.toString(), program("redis-cli"), "-p", one, "--pipe").output())
                     .contains("errors: 0, replies: 1000");
-            assertThat(run("", "redis-cli", "-p", one, "DBSIZE").output()).isEqualTo("1000\n");
-            assertThat(run("", "redis-cli", "-p", one, "--scan", "--pattern", "k11??").output().lines()).hasSize(100);
-            assertThat(run("", "redis-cli", "-p", one, "--bigkeys").output())
+            assertThat(run("", program("redis-cli"), "-p", one, "DBSIZE").output()).isEqualTo("1000\n");
+            assertThat(run("", program("redis-cli"), "-p", one, "--scan", "--pattern", "k11??").output().lines()).hasSize(100);
+            assertThat(run("", program("redis-cli"), "-p", one, "--bigkeys").output())
                     .contains("Sampled 1000 keys in the keyspace!", "1000 strings with 2000 bytes");
-            assertThat(run("", "redis-cli", "-p", one, "--memkeys").output()).contains("Sampled 1000 keys in the keyspace!");
-            assertThat(run("", "redis-cli", "-p", one, "-x", "SET", "from-stdin").output()).isEqualTo("OK\n");
-            assertThat(run("", "redis-cli", "-p", one, "-r", "3", "-i", "0", "INCR", "n").output()).isEqualTo("1\n2\n3\n");
-            assertThat(run("", "redis-cli", "-p", one, "--latency", "--raw", "-i", "0.1").output()).isNotBlank();
+            assertThat(run("", program("redis-cli"), "-p", one, "--memkeys").output()).contains("Sampled 1000 keys in the keyspace!");
+            assertThat(run("", program("redis-cli"), "-p", one, "-x", "SET", "from-stdin").output()).isEqualTo("OK\n");
+            assertThat(run("", program("redis-cli"), "-p", one, "-r", "3", "-i", "0", "INCR", "n").output()).isEqualTo("1\n2\n3\n");
+            assertThat(run("", program("redis-cli"), "-p", one, "--latency", "--raw", "-i", "0.1").output()).isNotBlank();
         }
     }
 
@@ -207,11 +207,15 @@ class RedisToolsTest {
     void aUnixSocketServesClientsOfThisMachine() {
         String path = folder.resolve("s").toString();
         try (TestNode node = TestNode.start("--unixsocket", path, "--unixsocketperm", "700")) {
-            assertThat(run("", "redis-cli", "-s", path, "SET", "a", "1").output()).isEqualTo("OK\n");
-            assertThat(run("", "redis-cli", "-p", Integer.toString(node.port()), "GET", "a").output()).isEqualTo("1\n");
-            assertThat(run("", "redis-cli", "-s", path, "CLIENT", "INFO").output())
+            assertThat(run("", program("redis-cli"), "-s", path, "SET", "a", "1").output()).isEqualTo("OK\n");
+            assertThat(run("", program("redis-cli"), "-p", Integer.toString(node.port()), "GET", "a").output()).isEqualTo("1\n");
+            assertThat(run("", program("redis-cli"), "-s", path, "CLIENT", "INFO").output())
                     .contains(" addr=" + path + ":0 ", " laddr=" + path + ":0 ", " flags=U ");
         }
         assertThat(Path.of(path)).doesNotExist();
+    }
+
+    private static String program(String name) {
+        return Programs.find(name).toString();
     }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.process.Shutdown.Wish;
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Programs;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -172,6 +174,7 @@ class SavesTest {
     }
 
     @Test
+    @Tag("system")
     void aFileOfRedisIsLoaded() {
         String digest = saved(LiveServer.Kind.REDIS, 2);
         try (LiveServer ours = start(LiveServer.Kind.GRANARY); Connection client = ours.connect()) {
@@ -182,6 +185,7 @@ class SavesTest {
 
     /** Redis 7.0 refuses version 11, although it could read everything in this file. So the test changes only the version number. */
     @Test
+    @Tag("system")
     void redisLoadsOurFile() throws IOException {
         String digest = saved(LiveServer.Kind.GRANARY, 3);
         Path file = folder.resolve("dump.rdb");
@@ -190,7 +194,7 @@ class SavesTest {
         content[8] = '0';
         ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN).putLong(content.length - Long.BYTES, 0);
         Files.write(file, content);
-        Process check = new ProcessBuilder("redis-check-rdb", file.toString()).redirectErrorStream(true).start();
+        Process check = new ProcessBuilder(Programs.find("redis-check-rdb").toString(), file.toString()).redirectErrorStream(true).start();
         try (var output = check.inputReader()) {
             assertThat(output.lines()).anyMatch(line -> line.contains("RDB looks OK!"));
         }

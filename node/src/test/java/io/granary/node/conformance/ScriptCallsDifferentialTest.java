@@ -4,10 +4,12 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.granary.slots.transcript.Shrinking;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Random scripts that call commands return the same replies on a node and on redis-server, and the data is equal afterwards. */
+@Tag("system")
 class ScriptCallsDifferentialTest {
 
     private static final int SEEDS = Integer.getInteger("granary.seeds", 40);

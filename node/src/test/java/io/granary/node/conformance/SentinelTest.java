@@ -2,10 +2,9 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.embedded.NodePorts;
-import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,11 +12,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three Redis Sentinel processes monitor a Granary primary and its replica. */
+@Tag("system")
 class SentinelTest {
 
     private static final int SENTINELS = 3;
@@ -30,11 +30,6 @@ class SentinelTest {
     @TempDir
     @SuppressWarnings("NullAway.Init")
     private Path folder;
-
-    @BeforeEach
-    void requireSentinel() {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
-    }
 
     @AfterEach
     void stop() {
@@ -66,7 +61,7 @@ class SentinelTest {
                 sentinel down-after-milliseconds granary 60000
                 sentinel failover-timeout granary 5000
                 """.formatted(port, folder, primaryPort));
-        sentinels.add(new ProcessBuilder("redis-server", file.toString(), "--sentinel")
+        sentinels.add(new ProcessBuilder(Programs.find("redis-server").toString(), file.toString(), "--sentinel")
                 .redirectErrorStream(true).redirectOutput(folder.resolve("log-" + port).toFile()).start());
         ports.add(port);
     }

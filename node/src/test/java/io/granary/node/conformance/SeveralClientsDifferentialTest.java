@@ -6,11 +6,13 @@ import io.granary.slots.transcript.Shrinking;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Several clients send random requests and transactions. A node and redis-server return the same replies. */
+@Tag("system")
 class SeveralClientsDifferentialTest {
 
     private static final int SEEDS = Integer.getInteger("granary.seeds", 60);

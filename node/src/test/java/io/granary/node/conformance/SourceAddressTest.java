@@ -2,32 +2,20 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.slots.transcript.Connection;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** The node's own outgoing connections use the address in {@code bind-source-addr}. */
+@EnabledOnOs(OS.LINUX)
 final class SourceAddressTest {
 
+    /** On Linux, all addresses of 127.0.0.0/8 belong to this machine. */
     private static final String SOURCE = "127.0.0.2";
-
-    /** On Linux, all addresses of 127.0.0.0/8 belong to this machine. Other systems have only one. */
-    @BeforeEach
-    void requireSecondAddress() {
-        try (Socket socket = new Socket()) {
-            socket.bind(new InetSocketAddress(InetAddress.getByName(SOURCE), 0));
-        } catch (IOException _) {
-            assumeTrue(false, "this machine has no " + SOURCE);
-        }
-    }
 
     @ParameterizedTest
     @EitherServer

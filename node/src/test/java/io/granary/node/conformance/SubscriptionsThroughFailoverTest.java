@@ -1,19 +1,17 @@
 package io.granary.node.conformance;
 
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.gossip.NodeId;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.slots.Slot;
-import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.tier.Programs;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.ClusterTopologyRefreshOptions;
 import io.lettuce.core.pubsub.RedisPubSubAdapter;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
@@ -23,6 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import redis.clients.jedis.HostAndPort;
@@ -32,6 +31,7 @@ import redis.clients.jedis.exceptions.JedisException;
 
 /** Subscribers get messages again after the primary to which they were connected has failed. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class SubscriptionsThroughFailoverTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -140,11 +140,9 @@ class SubscriptionsThroughFailoverTest {
 
     @Test
     void ioredisStaysSubscribed() throws IOException {
-        assumeTrue(RedisServer.isInstalled("node"), "Node.js is not installed");
-        Path module = Path.of("..", "target", "ioredis", "node_modules", "ioredis").toAbsolutePath().normalize();
-        assumeTrue(Files.exists(module), "ioredis is not installed (npm install --prefix target/ioredis ioredis@6.2.0)");
+        Path module = Programs.installed("ioredis/node_modules/ioredis");
         Process client = new ProcessBuilder(
-                "node", "src/test/resources/clients/ioredis-subscriber.js", module.toString(),
+                Programs.find("node").toString(), "src/test/resources/clients/ioredis-subscriber.js", module.toString(),
                 Integer.toString(cluster.node(0).port()), "ioredis").redirectErrorStream(true).start();
         Thread.ofVirtual().start(() -> client.inputReader().lines().forEach(received::add));
         try {

@@ -13,9 +13,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** After a planned failover, a client finds the new primary at once. Jedis gives up after five redirects. */
+@Tag("system")
 final class FailoverRedirectsTest {
 
     /** Slot 0. */

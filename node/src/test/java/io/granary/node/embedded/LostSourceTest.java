@@ -15,11 +15,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** A slot import whose source is too early, or gives it up at any moment. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 final class LostSourceTest {
 
     /** Much less than repl-timeout, after which every import without a source ends. */

@@ -1,7 +1,6 @@
 package io.granary.node.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.config.Configuration;
 import io.netty.bootstrap.ServerBootstrap;
@@ -9,7 +8,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -18,8 +16,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** Accepted connections use the value that tcp-keepalive has when they are accepted. */
+@EnabledOnOs(OS.LINUX)
 class KeepAliveTest {
 
     private final Configuration configuration = Configuration.of("--tcp-keepalive", "90");
@@ -27,7 +28,6 @@ class KeepAliveTest {
 
     @Test
     void aConnectionInheritsTheOptionsOfItsListener() throws Exception {
-        assumeTrue(Epoll.isAvailable());
         KeepAlive keepAlive = new KeepAlive(configuration.number("tcp-keepalive"), Transport.EPOLL);
         EventLoopGroup loops = Transport.EPOLL.eventLoops(1, new ClientThreads());
         try {

@@ -1,17 +1,20 @@
 package io.granary.node.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SelectStrategy;
-import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
+@Tag("system")
+@EnabledOnOs(OS.LINUX)
 final class LongSleepTest {
 
     /** Long enough for two of the wake-ups that Netty adds by itself. */
@@ -19,7 +22,6 @@ final class LongSleepTest {
 
     @Test
     void anEventLoopWithoutWorkDoesNotWakeUp() throws Exception {
-        assumeTrue(Epoll.isAvailable());
         AtomicInteger looks = new AtomicInteger();
         SelectStrategy counting = (ready, hasTasks) -> {
             looks.incrementAndGet();

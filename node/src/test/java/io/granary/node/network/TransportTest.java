@@ -1,19 +1,19 @@
 package io.granary.node.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
-import io.netty.channel.epoll.Epoll;
 import io.netty.channel.uring.IoUring;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** With each I/O transport, clients of the same event loop get their own replies. */
 class TransportTest {
@@ -22,14 +22,27 @@ class TransportTest {
     private static final int ROUNDS = 60;
     private static final int SECONDS_MAX = 60;
 
-    @ParameterizedTest
-    @ValueSource(strings = {"epoll", "io_uring", "nio"})
-    void clientsGetTheirOwnBytesBack(String word) {
-        assumeTrue(switch (word) {
-            case "epoll" -> Epoll.isAvailable();
-            case "io_uring" -> IoUring.isAvailable();
-            default -> true;
-        }, word + " is not available");
+    @Test
+    void nio() {
+        clientsGetTheirOwnBytesBack("nio");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void epoll() {
+        clientsGetTheirOwnBytesBack("epoll");
+    }
+
+    /** Many containers forbid io_uring. */
+    @Test
+    @Tag("system")
+    @EnabledOnOs(OS.LINUX)
+    void ioUring() {
+        IoUring.ensureAvailability();
+        clientsGetTheirOwnBytesBack("io_uring");
+    }
+
+    private static void clientsGetTheirOwnBytesBack(String word) {
         try (TestNode node = TestNode.start("--io-threads", "1", "--io-transport", word)) {
             List<CompletableFuture<Void>> clients = new ArrayList<>();
             for (int i = 0; i < CLIENTS; i++) {

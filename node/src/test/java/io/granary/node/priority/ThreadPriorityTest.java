@@ -1,7 +1,6 @@
 package io.granary.node.priority;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -33,9 +33,9 @@ class ThreadPriorityTest {
     }
 
     @Test
+    @Tag("system")
     void workInTheBackgroundHasASmallerShareFromItsFirstStepOn() throws Exception {
         Scheduling own = ofAPlainThread();
-        assumeTrue(own.policy() == SCHED_OTHER, "the tests run with another policy, which is kept");
 
         Scheduling given = on(Executors.newSingleThreadExecutor(
                 ThreadPriority.BACKGROUND.factory(Thread.ofPlatform().name("in the background"))));

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.condition.OS;
 /** Fills the heap of a separate process, which then has nothing to do. */
 @Timeout(60)
 @EnabledOnOs(OS.LINUX)
+@Tag("system")
 class IdleMemoryTest {
 
     private static final int MB = 1 << 20;

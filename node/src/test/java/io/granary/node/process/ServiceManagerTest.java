@@ -1,11 +1,9 @@
 package io.granary.node.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
-import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.Socket;
 import java.io.IOException;
@@ -13,8 +11,11 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
+@EnabledOnOs(OS.LINUX)
 class ServiceManagerTest {
     @TempDir
     private Path folder;
@@ -29,7 +30,6 @@ class ServiceManagerTest {
 
     @Test
     void systemdIsToldWhenTheNodeIsReadyAndWhenItStops() throws IOException {
-        assumeTrue(Epoll.isAvailable(), "needs Linux");
         Path path = folder.resolve("notify");
         Socket socket = Socket.newSocketDomainDgram();
         try {
@@ -47,7 +47,6 @@ class ServiceManagerTest {
 
     @Test
     void nothingIsSentWithoutSupervision() throws IOException {
-        assumeTrue(Epoll.isAvailable(), "needs Linux");
         ServiceManager.of(Configuration.of("--supervised", "no"), "/nowhere", NodeLog.silent()).ready();
         ServiceManager.of(Configuration.of("--supervised", "auto"), null, NodeLog.silent()).ready();
     }

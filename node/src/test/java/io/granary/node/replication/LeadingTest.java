@@ -15,6 +15,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -109,6 +110,7 @@ class LeadingTest {
 
     @ParameterizedTest
     @CsvSource({"yes", "no"})
+    @Tag("soak")
     void severalReplicasThatAttachUnderLoadAreAllAlike(String diskless) throws InterruptedException, ExecutionException {
         long seed = new Random().nextLong();
         try (Peer primary = Peer.start(Kind.GRANARY, "--repl-diskless-sync", diskless);

@@ -10,11 +10,13 @@ import io.granary.slots.transcript.NewerServer;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** A primary in a cluster restarts without its data and at another address, as a container does. */
+@Tag("system")
 final class LostPrimaryTest {
 
     private static final String[] CLUSTERED = {"--cluster-enabled", "yes", "--cluster-node-timeout", "2000", "--save", ""};

@@ -21,12 +21,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Granary exchanges data with Redis 8 and Valkey 9: by replication, by files, by payloads of DUMP, and in a shard of a cluster. */
+@Tag("system")
 class NewerServersTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -12,11 +12,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A replica that is killed after a full sync, before its new files are complete. */
 @ExtendWith(Patience.class)
+@Tag("system")
 class ObsoleteFilesTest {
 
     private static final int LONG = 100_000;

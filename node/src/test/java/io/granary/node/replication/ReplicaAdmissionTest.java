@@ -1,7 +1,6 @@
 package io.granary.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer;
@@ -9,9 +8,9 @@ import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
-import io.granary.slots.transcript.RedisServer;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 
@@ -123,8 +122,8 @@ class ReplicaAdmissionTest {
     }
 
     @Test
+    @Tag("system")
     void clientsHearWhatRedisTellsThem() {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         assertThat(converse(Kind.GRANARY)).isEqualTo(converse(Kind.REDIS));
     }
 }

@@ -10,6 +10,7 @@ import io.granary.slots.transcript.CommandLine;
 import io.granary.slots.transcript.RandomCommands;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 
@@ -277,6 +278,7 @@ class ReplicationClientTest {
     }
 
     @Test
+    @Tag("system")
     void aNewPasswordForThePrimaryIsTriedAtOnce() {
         try (Peer primary = Peer.start(Kind.GRANARY); Peer node = Peer.start(Kind.GRANARY)) {
             primary.ask("CONFIG", "SET", "requirepass", "secret");

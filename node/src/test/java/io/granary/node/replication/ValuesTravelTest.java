@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,7 @@ class ValuesTravelTest {
     }
 
     @Test
+    @Tag("system")
     void redisServerMakesTheSameValuesOfTheSameRequests() {
         try (Peer redis = Peer.start(Kind.REDIS); Peer granary = Peer.start(Kind.GRANARY)) {
             SampleValues.fill(redis.connection(), "");
@@ -91,6 +93,7 @@ class ValuesTravelTest {
 
     /** A sorted set whose members expire loses nothing but the expiries, whether it is small or large. */
     @Test
+    @Tag("system")
     void redisServerReadsSortedSetsWithoutTheExpiriesOfTheirMembers() {
         try (Peer primary = Peer.start(Kind.GRANARY); Peer replica = Peer.start(Kind.REDIS)) {
             primary.ask("ZADDEX", "short", "EX", "1000", "MEMBERS", "4", "1", "one", "-0.5", "two", "inf", "three", "-inf", "four");

@@ -8,6 +8,7 @@ import io.granary.node.conformance.Wire;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,6 +32,7 @@ class KeysFoundByScriptsTest {
     /** Each script holds the slot of its own key. */
     @ParameterizedTest
     @ValueSource(strings = {"'RANDOMKEY'", "'KEYS', '*'", "'SCAN', 0"})
+    @Tag("system")
     void scriptsDoNotWaitForEachOtherForEver(String command) throws InterruptedException {
         String script = "redis.call('INCR', KEYS[1]) for i = 1, 20 do redis.call(" + command + ") end return 'done'";
         try (LiveServer node = cluster()) {

@@ -2,9 +2,7 @@ package io.granary.node.scripting;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.granary.lua.Continuation;
 import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.Wire;
 import org.junit.jupiter.api.AfterEach;
@@ -23,7 +21,6 @@ class UndeclaredKeysTest {
 
     @BeforeEach
     void holdTheOtherSlot() {
-        assumeTrue(Continuation.isAvailable(), "run with --add-exports java.base/jdk.internal.vm=ALL-UNNAMED");
         node = LiveServer.Kind.GRANARY.start("--cluster-enabled", "yes", "--busy-reply-threshold", "20");
         holder = Wire.to(node);
         client = Wire.to(node);

@@ -12,9 +12,11 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One slot with most keys of the cluster, as {@code redis-benchmark --cluster} and the standalone server make it. */
+@Tag("soak")
 class LargeSlotTest {
 
     private static final int KEYS = 100_000;

@@ -2,10 +2,10 @@ package io.granary.node.standalone;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.slots.tier.Programs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,12 +14,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Frameworks that know no cluster work with one address of a cluster: Sidekiq, RQ, django-redis and channels-redis, as Debian and Ubuntu
  * package them. They notice nothing when the slot moves or an operator orders a failover, and go on after the owner was killed.
  */
+@Tag("system")
 class FrameworksTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -46,15 +48,10 @@ class FrameworksTest {
             this.check = check;
         }
 
-        boolean isInstalled() {
-            try {
-                return new ProcessBuilder(check).redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                        .start().waitFor() == 0;
-            } catch (IOException _) {
-                return false;
-            } catch (InterruptedException interruption) {
-                throw new IllegalStateException(interruption);
-            }
+        void requireInstalled() throws IOException, InterruptedException {
+            Programs.find(check[0]);
+            Process process = new ProcessBuilder(check).redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
+            assertThat(process.waitFor()).as("the package %s is installed", debianPackage).isZero();
         }
     }
 
@@ -117,8 +114,7 @@ class FrameworksTest {
     }
 
     @Test
-    void theyWorkWithOneAddressWhileTheOwnerChanges() throws IOException {
-        List<Framework> missing = new ArrayList<>();
+    void theyWorkWithOneAddressWhileTheOwnerChanges() throws IOException, InterruptedException {
         List<Running> programs = new ArrayList<>();
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "5000")) {
             OwnerChanges changes = new OwnerChanges(cluster);
@@ -126,11 +122,8 @@ class FrameworksTest {
             int port = StandalonePorts.open(cluster.node(2));
             try {
                 for (Framework framework : Framework.values()) {
-                    if (framework.isInstalled()) {
-                        programs.add(new Running(framework, port));
-                    } else {
-                        missing.add(framework);
-                    }
+                    framework.requireInstalled();
+                    programs.add(new Running(framework, port));
                 }
                 programs.forEach(Running::awaitMoreUnits);
                 changes.move(cluster.node(1));
@@ -149,6 +142,5 @@ class FrameworksTest {
                 }
             }
         }
-        assumeTrue(missing.isEmpty(), () -> "not installed: " + missing.stream().map(each -> each.debianPackage).toList());
     }
 }

@@ -7,6 +7,7 @@ import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.slots.tier.Programs;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.SampleValues;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,6 +97,7 @@ class StandaloneDataTest {
 
     /** The way back to a server of its own. The client reaches a node that does not own the slot, and the slot has other keys, too. */
     @Test
+    @Tag("system")
     void redisServerLoadsTheFileThatRedisCliGets(@TempDir Path folder) throws IOException, InterruptedException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0")) {
             int port = StandalonePorts.open(cluster.node(1));
@@ -109,7 +112,8 @@ class StandaloneDataTest {
                     client.ask("LIMIT", database + "list:short", "MAXLEN", "9999");
                 }
             }
-            Process cli = new ProcessBuilder("redis-cli", "-p", Integer.toString(port), "--rdb", folder.resolve("dump.rdb").toString())
+            Process cli = new ProcessBuilder(Programs.find("redis-cli").toString(), "-p", Integer.toString(port),
+                    "--rdb", folder.resolve("dump.rdb").toString())
                     .redirectErrorStream(true).redirectOutput(folder.resolve("out").toFile()).start();
             assertThat(cli.waitFor()).as(Files.readString(folder.resolve("out"))).isZero();
             try (LiveServer redis = LiveServer.Kind.REDIS.start("--dir", folder.toString()); Connection client = redis.connect()) {
@@ -139,6 +143,7 @@ class StandaloneDataTest {
     }
 
     @Test
+    @Tag("system")
     void aReplicaHasThemAfterAFailover() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "2000")) {
             int port = StandalonePorts.open(cluster.node(1));
@@ -203,6 +208,7 @@ class StandaloneDataTest {
 
     /** Its node cannot deliver the replies that it has got from the former owner. */
     @Test
+    @Tag("system")
     void aClientThatReadsNothingIsDisconnectedWhenTheOwnerChanges() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--cluster-node-timeout", "2000")) {
             EmbeddedNode node = cluster.node(1);

@@ -1,7 +1,6 @@
 package io.granary.node.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -12,7 +11,6 @@ import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.channel.uring.IoUring;
 import io.netty.channel.uring.IoUringIoHandlerConfig;
 import io.netty.channel.uring.IoUringServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -22,6 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -39,8 +40,9 @@ class ClosingEventLoopsTest {
     /** Without {@link UringHandler}, some of these event loops never end, or the JVM aborts because of a damaged native heap. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("system")
+    @EnabledOnOs(OS.LINUX)
     void eventLoopsWithIoUringEndAndCloseTheirSockets(boolean duringTask) throws Exception {
-        assumeTrue(IoUring.isAvailable(), "io_uring is not available");
         for (int i = 0; i < URING_ROUNDS; i++) {
             endWithOpenSocket(UringHandler.factory(new IoUringIoHandlerConfig()), IoUringServerSocketChannel.class, duringTask);
         }

@@ -1,7 +1,6 @@
 package io.granary.node.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -11,7 +10,6 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.DefaultSelectStrategyFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.io.IOException;
@@ -24,8 +22,11 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** A connection that waits for no event for a while. */
+@EnabledOnOs(OS.LINUX)
 class EpollHandlerTest {
 
     private static final int TIMEOUT_MS = 20_000;
@@ -64,7 +65,6 @@ class EpollHandlerTest {
 
     @BeforeEach
     void listen() {
-        assumeTrue(Epoll.isAvailable());
         group = new MultiThreadIoEventLoopGroup(1, EpollHandler.factory(DefaultSelectStrategyFactory.INSTANCE));
         listener = new ServerBootstrap().group(group).channel(EpollServerSocketChannel.class).childHandler(new Echo())
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true).bind(InetAddress.getLoopbackAddress(), 0).syncUninterruptibly().channel();

@@ -8,6 +8,7 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,11 +49,13 @@ final class CipherListTest {
         "ECDHE-RSA-AES128-GCM-SHA256,ECDHE-RSA-AES256-GCM-SHA384", "NULL", "DEFAULT:-AES128:AES128",
         "DEFAULT+kDHE:AES256:SHA1:-EECDH:-SHA384"
     })
+    @Tag("system")
     void listsThatPeopleWriteAreUnderstood(String list) {
         compare(list);
     }
 
     @Test
+    @Tag("system")
     void anyListSelectsTheSame() {
         long seed = new SplittableRandom().nextLong();
         System.out.println("seed " + seed);

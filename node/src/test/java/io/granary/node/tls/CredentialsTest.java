@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ final class CredentialsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"pkey -in node.key", "rsa -in node.key -traditional"})
+    @Tag("system")
     void anRsaKeyIsReadInBothForms(String command) throws TlsFailure {
         certificates.openssl((command + " -out form.key").split(" "));
         read("node.crt", "form.key", "");
@@ -47,6 +49,7 @@ final class CredentialsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"prime256v1", "secp384r1", "secp521r1"})
+    @Tag("system")
     void anEllipticKeyIsReadInBothForms(String curve) throws TlsFailure {
         // this file has a block with the curve parameters before the key
         certificates.openssl("ecparam", "-name", curve, "-genkey", "-out", "old.key");
@@ -57,6 +60,7 @@ final class CredentialsTest {
     }
 
     @Test
+    @Tag("system")
     void anEdwardsKeyIsRead() throws TlsFailure {
         certificates.openssl("genpkey", "-algorithm", "ed25519", "-out", "edwards.key");
         certify("edwards.key", "edwards.crt");
@@ -69,6 +73,7 @@ final class CredentialsTest {
         "pkcs8 -topk8 -in node.key", "pkcs8 -topk8 -in node.key -v2 aes-128-cbc -v2prf hmacWithSHA1",
         "pkcs8 -topk8 -in node.key -v1 PBE-SHA1-3DES"
     })
+    @Tag("system")
     void anEncryptedKeyNeedsItsPassword(String command) throws TlsFailure, IOException {
         Files.writeString(certificates.file("password"), PASSWORD);
         certificates.openssl((command + " -passout file:password -out locked.key").split(" "));

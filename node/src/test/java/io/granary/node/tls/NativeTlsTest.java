@@ -1,12 +1,10 @@
 package io.granary.node.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.tls.TlsSettings.KeyFiles;
 import io.granary.node.tls.TlsSettings.SessionCache;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.OpenSslEngine;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -17,11 +15,13 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("system")
 class NativeTlsTest {
 
     private static final List<String> BOTH = List.of("TLSv1.2", "TLSv1.3");
@@ -31,7 +31,6 @@ class NativeTlsTest {
 
     @BeforeAll
     static void makeCertificates(@TempDir Path folder) {
-        assumeTrue(OpenSsl.isAvailable(), "BoringSSL has no build for this machine");
         certificates = TestCertificates.in(folder);
     }
 

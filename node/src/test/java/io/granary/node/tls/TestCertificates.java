@@ -1,7 +1,6 @@
 package io.granary.node.tls;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -13,16 +12,21 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** A certificate authority in a folder, and certificates that it signs. OpenSSL creates them with the same commands that operators use. */
+/**
+ * A certificate authority in a folder, and certificates that it signs. OpenSSL creates further ones with the same commands that operators
+ * use, so a test that asks for them needs the tag {@code system}.
+ */
 public final class TestCertificates {
 
-    private static final long OPENSSL_SECONDS_MAX = 60;
+    private static final long RUN_SECONDS_MAX = 60;
     private static final String PASSWORD = "secret";
 
     private final Path folder;
@@ -31,15 +35,50 @@ public final class TestCertificates {
         this.folder = folder;
     }
 
-    /** Creates an authority and the certificates {@code node} and {@code client}. Skips the test if OpenSSL is not installed. */
+    /** Writes an authority and the certificates {@code node} and {@code client} with their keys. This needs only the JDK. */
     public static TestCertificates in(Path folder) {
-        assumeTrue(List.of(System.getenv().getOrDefault("PATH", "").split(":")).stream()
-                .anyMatch(path -> Files.isExecutable(Path.of(path, "openssl"))), "this machine has no openssl");
         TestCertificates certificates = new TestCertificates(folder);
-        certificates.authority("ca");
-        certificates.issue("node", "ca");
-        certificates.issue("client", "ca");
+        try {
+            for (String name : List.of("ca", "node", "client")) {
+                certificates.write(name + ".crt", pem("CERTIFICATE", Usual.KEYS.getCertificate(name).getEncoded()));
+                certificates.write(name + ".key", pem("PRIVATE KEY", Usual.KEYS.getKey(name, password()).getEncoded()));
+            }
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
         return certificates;
+    }
+
+    private static String pem(String label, byte[] content) {
+        return "-----BEGIN %1$s-----\n%2$s\n-----END %1$s-----\n"
+                .formatted(label, Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(content));
+    }
+
+    /** The keys and certificates of {@link #in}. Keytool takes seconds, so all tests of a JVM get the same ones. */
+    private static final class Usual {
+
+        static final KeyStore KEYS = create();
+
+        private static KeyStore create() {
+            try {
+                Path folder = Files.createTempDirectory("granary-keys");
+                keytool(folder, "-alias", "ca", "-dname", "CN=ca of a test", "-ext", "BasicConstraints:critical");
+                keytool(folder, "-alias", "node", "-dname", "CN=node", "-signer", "ca");
+                keytool(folder, "-alias", "client", "-dname", "CN=client", "-signer", "ca");
+                KeyStore keys = KeyStore.getInstance(folder.resolve("keys.p12").toFile(), password());
+                Files.delete(folder.resolve("keys.p12"));
+                Files.delete(folder);
+                return keys;
+            } catch (GeneralSecurityException | IOException e) {
+                throw new IllegalStateException(e);
+            }
+        }
+
+        private static void keytool(Path folder, String... arguments) {
+            run(folder, Path.of(System.getProperty("java.home"), "bin", "keytool"), Stream.concat(Stream.of(
+                    "-J-XX:TieredStopAtLevel=1", "-genkeypair", "-keyalg", "RSA", "-keysize", "2048", "-validity", "2",
+                    "-keystore", "keys.p12", "-storepass", PASSWORD), Stream.of(arguments)).toList());
+        }
     }
 
     /** Creates an authority with a self-signed certificate. */
@@ -123,13 +162,17 @@ public final class TestCertificates {
 
     /** Runs a command of OpenSSL in the folder, and returns what it prints. */
     String openssl(String... arguments) {
+        return run(folder, Programs.find("openssl"), List.of(arguments));
+    }
+
+    private static String run(Path folder, Path program, List<String> arguments) {
         try {
-            List<String> command = new ArrayList<>(List.of(arguments));
-            command.addFirst("openssl");
-            Process openssl = new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true).start();
-            openssl.getOutputStream().close();
-            String output = new String(openssl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            if (!openssl.waitFor(OPENSSL_SECONDS_MAX, TimeUnit.SECONDS) || openssl.exitValue() != 0) {
+            List<String> command = new ArrayList<>(arguments);
+            command.addFirst(program.toString());
+            Process process = new ProcessBuilder(command).directory(folder.toFile()).redirectErrorStream(true).start();
+            process.getOutputStream().close();
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            if (!process.waitFor(RUN_SECONDS_MAX, TimeUnit.SECONDS) || process.exitValue() != 0) {
                 throw new IllegalStateException(command + ": " + output);
             }
             return output;
@@ -177,11 +220,19 @@ public final class TestCertificates {
 
     /** The certificate {@code client} and its key in a Java key store. */
     public Path keyStore() {
-        if (!Files.exists(file("client.p12"))) {
-            openssl("pkcs12", "-export", "-in", "client.crt", "-inkey", "client.key", "-out", "client.p12",
-                    "-passout", "pass:" + PASSWORD);
+        Path file = file("client.p12");
+        if (Files.exists(file)) {
+            return file;
         }
-        return file("client.p12");
+        try (OutputStream out = Files.newOutputStream(file)) {
+            KeyStore keys = KeyStore.getInstance("PKCS12");
+            keys.load(null, null);
+            keys.setKeyEntry("client", Usual.KEYS.getKey("client", password()), password(), Usual.KEYS.getCertificateChain("client"));
+            keys.store(out, password());
+            return file;
+        } catch (GeneralSecurityException | IOException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     /** The context of a client that trusts the authority and uses the certificate {@code client}. */

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.NodePorts;
+import io.granary.slots.tier.Programs;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslOptions;
@@ -33,6 +34,7 @@ import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -137,6 +139,7 @@ final class TlsClientsTest {
     }
 
     @Test
+    @Tag("system")
     void aCertificateOfAnotherAuthorityIsRefusedEvenIfNoneIsNeeded() {
         certificates.authority("other");
         certificates.issue("stranger", "other");
@@ -154,6 +157,7 @@ final class TlsClientsTest {
 
     /** OpenSSL checks the chain up to a self-signed authority, and each certificate in it. */
     @Test
+    @Tag("system")
     void infoTellsWhenTheCertificatesExpire() throws IOException, CertificateException {
         String info = redisCli("--tls", "--cacert", file("ca.crt"), "--cert", file("client.crt"), "--key", file("client.key"), "INFO", "tls")
                 .replace("\r", "");
@@ -163,6 +167,7 @@ final class TlsClientsTest {
     }
 
     @Test
+    @Tag("system")
     void everyCertificateOfTheChainMustBeValid() throws IOException {
         certificates.authority("expired", "20200101000000Z", "20210101000000Z", "expired");
         certificates.authority("future", "20900101000000Z", "20910101000000Z", "future");
@@ -189,6 +194,7 @@ final class TlsClientsTest {
     }
 
     @Test
+    @Tag("system")
     void aFolderOfAuthoritiesHoldsFilesThatAreNotTrusted() throws IOException {
         certificates.authority("retired");
         certificates.issue("of-retired", "retired");
@@ -209,7 +215,7 @@ final class TlsClientsTest {
 
     private String redisCli(String... arguments) {
         try {
-            List<String> command = new ArrayList<>(List.of("redis-cli", "-p", Integer.toString(tlsPort)));
+            List<String> command = new ArrayList<>(List.of(Programs.find("redis-cli").toString(), "-p", Integer.toString(tlsPort)));
             command.addAll(List.of(arguments));
             Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
             process.getOutputStream().close();
@@ -222,6 +228,7 @@ final class TlsClientsTest {
     /** BoringSSL does not ask for such a certificate, so the client seems to have none. */
     @ParameterizedTest
     @ValueSource(strings = {"ed25519", "ec -pkeyopt ec_paramgen_curve:P-521"})
+    @Tag("system")
     void aClientWithAKeyThatBoringSslDoesNotVerifyIsServedAtItsNextConnection(String key) {
         certificates.issueWithKey("modern", key, "ca");
         pingOf("modern");
@@ -230,6 +237,7 @@ final class TlsClientsTest {
 
     /** The client would otherwise be served without its user. */
     @Test
+    @Tag("system")
     void anOptionalCertificateWithAnyKeyLogsItsUserIn() {
         certificates.issueWithKey("modern", "ed25519", "ca");
         assertThat(set("tls-auth-clients", "optional", "tls-auth-clients-user", "cn")).isEqualTo("OK");
@@ -270,6 +278,7 @@ final class TlsClientsTest {
     }
 
     @Test
+    @Tag("system")
     void aCertificateLogsItsUserIn() {
         String[] shown = {"--tls", "--cacert", file("ca.crt"), "--cert", file("client.crt"), "--key", file("client.key"),
             "ACL", "WHOAMI"};
@@ -290,6 +299,7 @@ final class TlsClientsTest {
 
     /** A name may have several common names. Valkey takes the first one. */
     @Test
+    @Tag("system")
     void theFirstCommonNameIsTheUser() {
         certificates.issue("double", "/O=shop/CN=till/OU=front/CN=other", "ca");
         assertThat(set("tls-auth-clients-user", "cn")).isEqualTo("OK");
@@ -338,6 +348,7 @@ final class TlsClientsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    @Tag("system")
     void aSessionEndsWithItsTimeout(String protocol) throws IOException {
         assertThat(set("tls-protocols", protocol, "tls-session-cache-timeout", "1")).isEqualTo("OK");
         try {
@@ -396,6 +407,7 @@ final class TlsClientsTest {
     }
 
     @Test
+    @Tag("system")
     void aFileThatIsNamedAgainIsLoadedAgain() throws IOException {
         certificates.issue("renewed", "ca");
         Files.copy(certificates.file("node.crt"), certificates.file("used.crt"), StandardCopyOption.REPLACE_EXISTING);
@@ -415,6 +427,7 @@ final class TlsClientsTest {
     }
 
     @Test
+    @Tag("system")
     void replacedFilesAreFoundByThemselves() throws IOException {
         certificates.issue("found", "ca");
         Files.copy(certificates.file("node.crt"), certificates.file("watched.crt"), StandardCopyOption.REPLACE_EXISTING);

@@ -17,10 +17,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clusters without a port for plain text. Clients, replicas and the bus use only TLS. */
+@Tag("system")
 final class TlsClusterTest {
 
     /** This is also the timeout of handshakes between nodes. The first TLS handshakes of a JVM are slow on a busy machine. */
@@ -34,7 +36,6 @@ final class TlsClusterTest {
 
     @BeforeEach
     void prepare() {
-        RedisPeer.assumeInstalled();
         certificates = TestCertificates.in(folder);
     }
 

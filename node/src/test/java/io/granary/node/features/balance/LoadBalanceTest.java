@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.IntToDoubleFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A simulated cluster whose load changes. */
@@ -145,6 +146,7 @@ class LoadBalanceTest {
 
     /** Day and night have other busy slots, some slots are hot for an hour, and every measurement is inexact. */
     @Test
+    @Tag("soak")
     void noSlotMovesBackAndForthWithAChangingLoad() {
         long seed = System.nanoTime();
         SplittableRandom random = new SplittableRandom(seed);

@@ -23,11 +23,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A cluster gives the slots of a busy primary to the others, but not while a node is down. */
 @Timeout(300)
+@Tag("system")
 class LoadBalancerTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -128,6 +130,7 @@ class LoadBalancerTest {
 
     /** The new primaries know how many slots have moved, and which. */
     @Test
+    @Tag("soak")
     void theLimitOfAnHourAppliesAcrossFailovers() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
                 2, 1, "--cluster-balance-period", "200", "--repl-diskless-sync-delay", "0"); Load _ = new Load(cluster)) {
@@ -152,6 +155,7 @@ class LoadBalancerTest {
 
     /** A replica that takes over has counted the reads of its own clients, which are no load of the last second. */
     @Test
+    @Tag("soak")
     void aFailoverIsNoLoad() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
                 3, 1, "--cluster-balance-period", "200", "--repl-diskless-sync-delay", "0")) {

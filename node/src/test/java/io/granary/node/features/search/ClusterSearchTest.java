@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -282,6 +283,7 @@ class ClusterSearchTest {
     }
 
     @Test
+    @Tag("system")
     void anIndexThatIsNotUsedIsDeletedWithItsKeys() throws InterruptedException {
         assertThat(clients[1].ask("FT.CREATE", "short", "PREFIX", "1", "short:", "TEMPORARY", "2", "SCHEMA", "a", "TAG").text()).isEqualTo("OK");
         for (int i = 0; i < 20; i++) {

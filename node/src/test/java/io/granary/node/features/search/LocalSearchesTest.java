@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class LocalSearchesTest {
@@ -79,6 +80,7 @@ class LocalSearchesTest {
 
     /** An index of millions of keys takes minutes. Meanwhile clients look at its progress, and create the next index. */
     @Test
+    @Tag("system")
     void onlySearchesWaitForANewIndex() {
         try (InProcess server = WithModules.server(true, 1_000_000); LocalSearches searches = searches(server.keyspace(), Clock.SYSTEM)) {
             for (int i = 0; i < 200_000; i++) {

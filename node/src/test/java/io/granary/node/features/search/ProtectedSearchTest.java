@@ -8,6 +8,7 @@ import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Searches over all shards need the rights of the client for the keys of the index, and those of {@code masteruser} on the other nodes. */
@@ -76,6 +77,7 @@ class ProtectedSearchTest {
     }
 
     @Test
+    @Tag("system")
     void aReplicaAnswersForADeadPrimaryButDoesNotHaveItsCursors() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "2000");
                 Connection client = Connection.to(cluster.node(0).port());
@@ -102,6 +104,7 @@ class ProtectedSearchTest {
     }
 
     @Test
+    @Tag("system")
     void aDeadShardWithoutAReplicaIsAClearError() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-require-full-coverage", "no");
                 Connection client = Connection.to(cluster.node(0).port())) {

@@ -16,10 +16,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The values of all types of columns: they are loaded as the table has them, and written back unchanged. */
+@Tag("system")
 final class ColumnTypesTest {
 
     /** The driver of PostgreSQL changes the format of a statement's results when it has run so often. */
@@ -70,8 +73,14 @@ final class ColumnTypesTest {
         return text.chars().mapToObj(c -> c >= ' ' && c <= '~' ? Character.toString(c) : "<%02x>".formatted(c)).collect(Collectors.joining());
     }
 
+    @Test
+    @Tag("soak")
+    void valuesOfMySqlKeepTheirText() throws Exception {
+        valuesKeepTheirText(Product.MYSQL);
+    }
+
     @ParameterizedTest
-    @EnumSource(Product.class)
+    @EnumSource(names = "MYSQL", mode = EnumSource.Mode.EXCLUDE)
     void valuesKeepTheirText(Product product) throws Exception {
         DatabaseServer server = product.server();
         List<List<String>> types = product.isPostgres() ? POSTGRESQL : MYSQL;

@@ -11,10 +11,12 @@ import io.granary.slots.Slot;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A source of a cluster in which no client writes. */
+@Tag("system")
 final class IdleClusterTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -2,8 +2,8 @@ package io.granary.node.features.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -38,27 +38,16 @@ final class MySqlServer extends DatabaseServer {
                 """.formatted(USER, PASSWORD, USER));
     }
 
-    /** Starts MariaDB. The test is skipped if it is not installed. */
+    /** Starts MariaDB. Its installer calls my_print_defaults, which Debian has in mariadb-client-core. */
     static MySqlServer mariaDb() {
-        // mariadb-install-db calls my_print_defaults, which Debian has in mariadb-client-core
-        assumeTrue(isInstalled("mariadbd") && isInstalled("mariadb-install-db") && isInstalled("my_print_defaults"), "MariaDB is not installed");
-        return create("mariadbd", "jdbc:mariadb", List.of("mariadb-install-db", "--no-defaults", "--skip-test-db"));
+        return create(Programs.find("mariadbd").toString(), "jdbc:mariadb",
+                List.of(Programs.find("mariadb-install-db").toString(), "--no-defaults", "--skip-test-db"));
     }
 
-    /** Starts MySQL. The test is skipped if it is not installed: on Debian, {@code mysqld} is MariaDB. */
+    /** Starts MySQL. On Debian, the {@code mysqld} on the PATH is MariaDB. */
     static MySqlServer mySql() {
-        String program = System.getProperty("granary.mysqld", "mysqld");
-        assumeTrue(isInstalled(program) && !run(List.of(program, "--version")).contains("MariaDB"), "MySQL is not installed");
+        String program = Programs.installed("mysql-server/bin/mysqld").toString();
         return create(program, "jdbc:mysql", List.of(program, "--no-defaults", "--initialize-insecure"));
-    }
-
-    private static boolean isInstalled(String program) {
-        for (String path : (System.getenv("PATH") + ":/usr/sbin").split(":")) {
-            if (Files.isExecutable(Path.of(path).resolve(program))) {
-                return true;
-            }
-        }
-        return false;
     }
 
     private static MySqlServer create(String program, String scheme, List<String> initialization) {

@@ -1,7 +1,6 @@
 package io.granary.node.features.source;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -24,13 +23,12 @@ final class PostgresServer extends DatabaseServer {
         asUser(programs + "/initdb", "-D", folder + "/data", "-U", USER, "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync");
     }
 
-    /** Starts a server. The test is skipped if PostgreSQL is not installed. */
+    /** Starts the newest installed version. */
     static PostgresServer create() {
         try (Stream<Path> versions = Files.isDirectory(INSTALLED) ? Files.list(INSTALLED) : Stream.empty()) {
             Path programs = versions.sorted().map(version -> version.resolve("bin"))
-                    .filter(bin -> Files.isExecutable(bin.resolve("initdb"))).reduce((_, newest) -> newest).orElse(null);
-            assumeTrue(programs != null, "PostgreSQL is not installed");
-            PostgresServer server = new PostgresServer(programs);
+                    .filter(bin -> Files.isExecutable(bin.resolve("initdb"))).reduce((_, newest) -> newest).orElse(INSTALLED);
+            PostgresServer server = new PostgresServer(Programs.find(programs + "/initdb").getParent());
             server.start();
             Runtime.getRuntime().addShutdownHook(new Thread(server::remove));
             return server;

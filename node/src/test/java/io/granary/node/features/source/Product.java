@@ -24,7 +24,7 @@ enum Product {
         this.create = create;
     }
 
-    /** The running server. The test is skipped if the database is not installed. */
+    /** The running server. */
     DatabaseServer server() {
         if (create == null) {
             return MARIADB.server();

@@ -1,13 +1,10 @@
 package io.granary.node.replication.replicas;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
@@ -34,7 +31,6 @@ final class GatheringConnection implements AutoCloseable {
     private final Queue<Runnable> beforeSleep = new ConcurrentLinkedQueue<>();
 
     GatheringConnection() throws Exception {
-        assumeTrue(Epoll.isAvailable(), "only epoll's connections gather");
         loops = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             sender = new Bootstrap().group(loops).channel(EpollSocketChannel.class)

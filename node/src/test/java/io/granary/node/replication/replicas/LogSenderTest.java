@@ -11,9 +11,12 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 @ExtendWith(Patience.class)
+@EnabledOnOs(OS.LINUX)
 class LogSenderTest {
 
     private static final String GETACK = TestReplica.request("REPLCONF", "GETACK", "*");

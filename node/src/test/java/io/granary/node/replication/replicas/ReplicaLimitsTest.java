@@ -10,6 +10,7 @@ import io.granary.node.conformance.Patience;
 import io.granary.node.conformance.TestNode;
 import io.granary.slots.transcript.Connection;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -92,6 +93,7 @@ class ReplicaLimitsTest {
 
     /** No client sends requests meanwhile, but the node removes keys all the time. */
     @Test
+    @Tag("system")
     void evictionsAreSentWhileTheyGoOn() {
         try (TestNode node = start("--maxmemory-policy", "allkeys-random"); Connection client = node.connect();
                 TestReplica replica = online(node)) {

@@ -7,9 +7,12 @@ import io.netty.buffer.ByteBufUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 @ExtendWith(Patience.class)
+@EnabledOnOs(OS.LINUX)
 class SendGatheringTest {
 
     private GatheringConnection connection;

@@ -4,17 +4,19 @@ import static io.granary.node.replication.replicas.Primaries.online;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.LiveServer;
+import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.Patience;
 import io.granary.slots.transcript.Connection;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A replica that {@code cluster-write-quorum} does not count, such as a redis-server. */
 @ExtendWith(Patience.class)
+@Tag("system")
 class UncountedReplicaTest {
 
     private static final int WRITES = 21;

@@ -17,13 +17,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Keys that are rows of a database, as in the examples of docs/features/sources.md. */
-@ParameterizedClass
-@EnumSource(Product.class)
-final class DatabaseTest {
+abstract class DatabaseCases {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -33,7 +29,7 @@ final class DatabaseTest {
     @TempDir
     private Path folder;
 
-    DatabaseTest(Product product) {
+    DatabaseCases(Product product) {
         this.product = product;
         database = product.server();
     }

@@ -1,9 +1,7 @@
 package io.granary.node.features.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.granary.sources.Backend;
 import io.granary.sources.Backends;
@@ -16,8 +14,6 @@ import io.granary.sources.SourceKey;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,22 +23,18 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a source makes of refusals, locks and silent connections of each database. */
-@ParameterizedClass
-@EnumSource(Product.class)
-final class DatabaseFaultsTest {
+abstract class DatabaseFaultCases {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int TIMEOUT_MS = 2000;
     private static final int CONNECTIONS = 8;
 
     private final Product product;
-    private final DatabaseServer server;
+    final DatabaseServer server;
 
-    DatabaseFaultsTest(Product product) {
+    DatabaseFaultCases(Product product) {
         this.product = product;
         server = product.server();
     }
@@ -55,11 +47,11 @@ final class DatabaseFaultsTest {
                 insert into fault values (1, 1, null, null, 'old', null)""".formatted(product.isPostgres() ? "bytea" : "longblob"));
     }
 
-    private Backend open(int port) throws Exception {
+    Backend open(int port) throws Exception {
         return open(port, "64mb");
     }
 
-    private Backend open(int port, String maxValue) throws Exception {
+    Backend open(int port, String maxValue) throws Exception {
         return Backends.open(SourceDefinition.of(List.of(
                 "fault", "fault:*", product.url(port), "type", "hash", "user", DatabaseServer.USER, "password", DatabaseServer.PASSWORD,
                 "max-loads", Integer.toString(CONNECTIONS), "timeout", Double.toString(TIMEOUT_MS / 1000.0), "max-value", maxValue,
@@ -71,7 +63,7 @@ final class DatabaseFaultsTest {
                 "delete", "delete from fault where id = {1}"), Map.of()), Path.of("none"));
     }
 
-    private static SourceKey key(int id) {
+    static SourceKey key(int id) {
         byte[] part = Integer.toString(id).getBytes(StandardCharsets.US_ASCII);
         return new SourceKey(("fault:" + id).getBytes(StandardCharsets.US_ASCII), List.of(part));
     }
@@ -97,29 +89,6 @@ final class DatabaseFaultsTest {
             assertThat(kinds(backend.write(changes.subList(0, 2)))).containsExactly("Failed", "Failed");
             server.execute("alter table moved rename to fault");
             assertThat(kinds(backend.write(changes.subList(0, 1)))).containsExactly("Written");
-        }
-    }
-
-    /** The drivers for MySQL and MariaDB would read it into the heap. */
-    @Test
-    void aRowThatIsTooLongStaysInTheDatabase() throws Exception {
-        assumeFalse(product.isPostgres());
-        server.execute("update fault set data = repeat('x', 1000000) where id = 1");
-        try (Backend backend = open(server.port(), "100kb")) {
-            long before = bytesSent();
-            assertThatThrownBy(() -> backend.load(key(1))).isInstanceOf(SourceException.class)
-                    .hasMessage("the value has more than 102400 bytes");
-            assertThat(bytesSent() - before).isLessThan(500_000);
-            server.execute("update fault set data = 'short' where id = 1");
-            assertThat(backend.load(key(1))).isInstanceOf(Row.Fields.class);
-        }
-    }
-
-    private long bytesSent() throws SQLException {
-        try (Connection connection = server.connect(); Statement statement = connection.createStatement();
-                ResultSet status = statement.executeQuery("show global status like 'Bytes_sent'")) {
-            status.next();
-            return status.getLong(2);
         }
     }
 
