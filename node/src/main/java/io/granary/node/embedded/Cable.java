@@ -13,8 +13,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One connection between two nodes. While the network between them is cut, the connection stays open, and bytes wait in both
- * directions, as TCP repeats them until they arrive. New connections are not answered, and end with their timeout.
+ * One connection between two nodes. While the network between them is cut, the connection stays open, and the bytes of each cut direction
+ * wait, as TCP repeats them until they arrive. A new connection needs both directions. Otherwise it ends with its timeout.
  */
 final class Cable extends ChannelDuplexHandler {
 
@@ -29,7 +29,10 @@ final class Cable extends ChannelDuplexHandler {
     @SuppressWarnings("NullAway.Init")
     private ChannelHandlerContext context;
     private int to;
-    private boolean cut;
+    /** Whether the connection is dialled only when the network is repaired. */
+    private boolean dialWaits;
+    private boolean outboundCut;
+    private boolean inboundCut;
     private boolean readsByItself;
 
     /** @param from the client port of the node that opens the connection */
@@ -48,12 +51,12 @@ final class Cable extends ChannelDuplexHandler {
         to = network.nodeAt(((InetSocketAddress) remote).getPort());
         network.opened(this);
         ctx.channel().closeFuture().addListener(_ -> end());
-        if (!network.isCut(from, to)) {
+        if (!isCutInAnyDirection()) {
             ctx.connect(remote, local, promise);
             return;
         }
-        cut = true;
-        readsByItself = ctx.channel().config().isAutoRead();
+        dialWaits = true;
+        outboundCut = true;
         outbound.add(() -> {
             if (!promise.isDone()) {
                 ctx.connect(remote, local, promise);
@@ -76,23 +79,40 @@ final class Cable extends ChannelDuplexHandler {
         }
     }
 
+    private boolean isCutInAnyDirection() {
+        return network.isCut(from, to) || network.isCut(to, from);
+    }
+
     private void follow() {
-        boolean now = network.isCut(from, to);
-        if (now && !cut) {
-            cut = true;
+        if (dialWaits && isCutInAnyDirection()) {
+            return;
+        }
+        dialWaits = false;
+        if (network.isCut(from, to)) {
+            outboundCut = true;
+        } else if (outboundCut) {
+            healOutbound();
+        }
+        boolean cut = network.isCut(to, from);
+        if (cut && !inboundCut) {
+            inboundCut = true;
             readsByItself = context.channel().config().isAutoRead();
             context.channel().config().setAutoRead(false);
-        } else if (!now && cut) {
-            heal();
+        } else if (!cut && inboundCut) {
+            healInbound();
         }
     }
 
-    private void heal() {
-        cut = false;
+    private void healOutbound() {
+        outboundCut = false;
         while (!outbound.isEmpty()) {
             outbound.remove().run();
         }
         context.flush();
+    }
+
+    private void healInbound() {
+        inboundCut = false;
         while (!inbound.isEmpty()) {
             context.fireChannelRead(inbound.remove());
         }
@@ -103,7 +123,7 @@ final class Cable extends ChannelDuplexHandler {
 
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-        if (cut) {
+        if (outboundCut) {
             outbound.add(() -> ctx.write(message, promise));
             limit();
         } else {
@@ -113,14 +133,14 @@ final class Cable extends ChannelDuplexHandler {
 
     @Override
     public void flush(ChannelHandlerContext ctx) {
-        if (!cut) {
+        if (!outboundCut) {
             ctx.flush();
         }
     }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        if (cut) {
+        if (inboundCut) {
             inbound.add(message);
             limit();
         } else {

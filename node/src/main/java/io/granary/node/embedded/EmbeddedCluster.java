@@ -46,7 +46,8 @@ public final class EmbeddedCluster implements AutoCloseable {
      * Starts a number of nodes and forms a cluster. Returns when all of them serve clients.
      *
      * @param directives further arguments for every node, as on the command line: {@code "--maxmemory", "100mb"}. With
-     *     {@code "--tls-cluster", "yes"} the nodes accept only TLS
+     *     {@code "--tls-cluster", "yes"} the nodes accept only TLS. With {@code "--logfile", "log"} each node writes its log
+     *     below {@link #directory}
      */
     public static EmbeddedCluster start(int nodes, String... directives) {
         return start(ClusterPlan.of(nodes, 0, directives));

@@ -4,20 +4,15 @@ import io.granary.node.network.PeerNetwork;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The network between the nodes of an {@link EmbeddedCluster}. A test can cut it between two nodes, in both directions. */
+/** The network between the nodes of an {@link EmbeddedCluster}. A test can cut it between two nodes, in one direction or in both. */
 public final class EmbeddedNetwork {
 
     private final Set<Integer> ports;
-    private final Set<Pair> cuts = ConcurrentHashMap.newKeySet();
+    private final Set<Direction> cuts = ConcurrentHashMap.newKeySet();
     private final Set<Cable> cables = ConcurrentHashMap.newKeySet();
 
-    /** Two nodes, by their client ports. */
-    private record Pair(int lower, int higher) {
-
-        static Pair of(int one, int other) {
-            return new Pair(Math.min(one, other), Math.max(one, other));
-        }
-    }
+    /** From one node to another, by their client ports. */
+    private record Direction(int from, int to) {}
 
     /** @param ports the client ports of the cluster; filled while the nodes start */
     public EmbeddedNetwork(Set<Integer> ports) {
@@ -36,13 +31,20 @@ public final class EmbeddedNetwork {
 
     /** Cuts the network between two nodes, by their client ports. */
     public void cut(int one, int other) {
-        cuts.add(Pair.of(one, other));
+        cutOneWay(one, other);
+        cutOneWay(other, one);
+    }
+
+    /** Holds back the bytes that one node sends to another. Open connections still carry bytes in the other direction. */
+    public void cutOneWay(int from, int to) {
+        cuts.add(new Direction(from, to));
         cables.forEach(Cable::look);
     }
 
     /** Repairs the network between two nodes, by their client ports. */
     public void heal(int one, int other) {
-        cuts.remove(Pair.of(one, other));
+        cuts.remove(new Direction(one, other));
+        cuts.remove(new Direction(other, one));
         cables.forEach(Cable::look);
     }
 
@@ -52,8 +54,8 @@ public final class EmbeddedNetwork {
         cables.forEach(Cable::look);
     }
 
-    boolean isCut(int one, int other) {
-        return cuts.contains(Pair.of(one, other));
+    boolean isCut(int from, int to) {
+        return cuts.contains(new Direction(from, to));
     }
 
     void opened(Cable cable) {

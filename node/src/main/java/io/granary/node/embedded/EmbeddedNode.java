@@ -12,6 +12,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.replication.ReplicationState;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -101,8 +102,10 @@ public final class EmbeddedNode {
         if (node != null) {
             throw new IllegalStateException("the node on port " + port + " runs already");
         }
-        Node started = new Node(
-                Configuration.of(arguments.toArray(String[]::new)), NodeLog.ofFaults("Granary node " + port), surroundings, new Shutdown());
+        Configuration configuration = Configuration.of(arguments.toArray(String[]::new));
+        NodeLog log = configuration.path("logfile") == null ? NodeLog.ofFaults("Granary node " + port)
+                : NodeLog.open(configuration, OutputStream.nullOutputStream());
+        Node started = new Node(configuration, log, surroundings, new Shutdown());
         try {
             started.start();
         } catch (StartFailure failure) {

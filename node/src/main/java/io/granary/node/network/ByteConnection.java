@@ -35,7 +35,8 @@ public final class ByteConnection implements ReadableByteChannel {
         try {
             channel = Connecting.await(dial.apply(new Inlet()));
         } catch (IOException failed) {
-            pipe.close();
+            // unlike close, this does not ask the channel for more bytes
+            pipe.fail("there is no connection");
             throw failed;
         }
     }

@@ -5,21 +5,30 @@ import io.granary.node.endurance.feature.Feature;
 import io.granary.node.endurance.feature.Pause;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.LocalTime;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
  * A cluster goes through a sequence of steps while the clients of some features use it. With {@code appendfsync always} and
  * {@code cluster-write-quorum majority}, an acknowledged write is lost only with the disks of a primary and its replica. So at the end
  * the cluster has all of them.
+ *
+ * <p>A course with faults begins with a silence of a primary that outlasts the node timeout. The play fails if no replica is elected.
  */
 final class ClusterStory {
 
     private static final long REPLY_MS_MAX = 30_000;
+    /** The clients work for so long before the first step. */
+    private static final int FIRST_STEP_MS = 300;
     /** Steps that have begun may go on for so long before the faults end. */
     private static final int LAST_STEP_MS = 300;
 
@@ -27,6 +36,8 @@ final class ClusterStory {
     private final TrialCluster cluster;
     private final List<Feature> features;
     private final List<String> problems = Collections.synchronizedList(new ArrayList<>());
+    /** When each step began, to compare it with the logs of the nodes. */
+    private final List<String> timeline = new ArrayList<>();
     private volatile boolean over;
 
     private ClusterStory(Course course, List<Feature> features) {
@@ -35,15 +46,20 @@ final class ClusterStory {
         cluster = new TrialCluster(course, features.stream().flatMap(feature -> feature.directives().stream()).toList());
     }
 
-    /** Plays the steps, and closes the features. Returns what was wrong. */
-    static List<String> play(Course course, List<Feature> features, List<Step> steps) {
+    /** Plays the steps, and closes the features. Returns what was wrong; the folder then has the files and logs of the nodes. */
+    static List<String> play(Path folder, Course course, List<Feature> features, List<Step> steps) throws IOException {
         try {
             ClusterStory story = new ClusterStory(course, features);
             try (story.cluster) {
+                long begun = System.nanoTime();
                 story.play(steps);
-            }
-            if (!story.problems.isEmpty()) {
-                story.problems.add("features: " + features.stream().map(feature -> feature.getClass().getSimpleName()).toList());
+                System.out.printf("%d steps in %d s, %d elections during a silence, features %s%n", story.timeline.size(),
+                        TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begun), story.cluster.elections(),
+                        features.stream().map(feature -> feature.getClass().getSimpleName()).toList());
+                if (!story.problems.isEmpty()) {
+                    story.cluster.keepFiles(folder);
+                    Files.write(folder.resolve("steps"), story.timeline);
+                }
             }
             return List.copyOf(story.problems);
         } finally {
@@ -51,13 +67,32 @@ final class ClusterStory {
         }
     }
 
-    private void play(List<Step> steps) {
-        features.forEach(feature -> ask(feature, Feature::begin));
+    private void play(List<Step> steps) throws IOException {
+        note(cluster.complete());
+        if (problems.isEmpty()) {
+            features.forEach(feature -> ask(feature, Feature::begin));
+        }
+        if (problems.isEmpty()) {
+            takeWhileClientsWork(steps);
+        }
+        if (problems.isEmpty()) {
+            features.forEach(feature -> ask(feature, Feature::check));
+            note(cluster.compareReplicas());
+        }
+        note(cluster.loggedFault());
+    }
+
+    private void takeWhileClientsWork(List<Step> steps) {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
                 features.forEach(feature -> feature.workers().forEach(worker -> threads.execute(() -> work(feature, worker))));
+                Pause.ms(FIRST_STEP_MS);
+                if (course.steps().contains(Step.Kind.LONG_SILENCE)) {
+                    replacePrimary(cluster.usedSlot(steps.getFirst()), steps.getFirst().silence());
+                }
                 for (Step step : steps) {
-                    threads.execute(() -> note(cluster.take(step)));
+                    timeline.add(LocalTime.now(ZoneId.systemDefault()) + " " + step + " of " + cluster.ports());
+                    threads.execute(() -> take(step));
                     Pause.ms(step.pauseMs());
                 }
                 Pause.ms(LAST_STEP_MS);
@@ -66,9 +101,19 @@ final class ClusterStory {
                 over = true;
             }
         }
-        if (problems.isEmpty()) {
-            features.forEach(feature -> ask(feature, Feature::check));
-            note(cluster.compareReplicas());
+    }
+
+    private void replacePrimary(int slot, Silence silence) {
+        timeline.add(LocalTime.now(ZoneId.systemDefault()) + " " + silence + " of the primary of slot " + slot);
+        note(cluster.replacePrimary(slot, silence));
+    }
+
+    /** An exception would only end the thread of the step, and the play would pass without it. */
+    private void take(Step step) {
+        try {
+            note(cluster.take(step));
+        } catch (RuntimeException failure) {
+            problems.add("the step " + step + " has failed: " + failure);
         }
     }
 
@@ -100,10 +145,12 @@ final class ClusterStory {
 
     /** Lets one client work until the end of the steps. It connects again when its connection has ended. */
     private void work(Feature feature, Feature.Worker worker) {
+        boolean worked = false;
         while (!over && problems.isEmpty()) {
             try (ClusterClient client = new ClusterClient(cluster.ports(), cluster.usedSlots(), REPLY_MS_MAX, () -> over)) {
                 while (!over) {
                     worker.work(client);
+                    worked = true;
                     Pause.ms(1);
                 }
             } catch (IOException | UncheckedIOException failure) {
@@ -116,6 +163,9 @@ final class ClusterStory {
             } catch (RuntimeException | AssertionError broken) {
                 problems.add(described(feature, broken));
             }
+        }
+        if (!worked && problems.isEmpty()) {
+            problems.add(feature.getClass().getSimpleName() + " has a client that has never finished a request");
         }
     }
 }

@@ -8,8 +8,8 @@ public enum Course {
 
     /** All faults. The nodes always have an append-only file, and find all writes in it. */
     WITH_FILES(EnumSet.of(Step.Kind.REWRITE, Step.Kind.BGSAVE, Step.Kind.FULL_DISK, Step.Kind.SLOW_DISK, Step.Kind.KILL,
-            Step.Kind.POWER_LOSS, Step.Kind.FAILOVER, Step.Kind.MOVE_SLOTS, Step.Kind.MOVE_SLOTS_THERE_AND_BACK, Step.Kind.PARTITION,
-            Step.Kind.PAUSE)),
+            Step.Kind.POWER_LOSS, Step.Kind.FAILOVER, Step.Kind.MOVE_SLOTS, Step.Kind.MOVE_SLOTS_THERE_AND_BACK, Step.Kind.SHORT_SILENCE,
+            Step.Kind.LONG_SILENCE)),
 
     /** The same, and one replica runs the last release. */
     WITH_LAST_RELEASE(WITH_FILES.steps),
@@ -19,8 +19,8 @@ public enum Course {
      * whole again.
      */
     WITHOUT_FILES(EnumSet.of(Step.Kind.TURN_OFF, Step.Kind.TURN_ON, Step.Kind.REWRITE, Step.Kind.BGSAVE, Step.Kind.SLOW_DISK,
-            Step.Kind.KILL, Step.Kind.FAILOVER, Step.Kind.MOVE_SLOTS, Step.Kind.MOVE_SLOTS_THERE_AND_BACK, Step.Kind.PARTITION,
-            Step.Kind.PAUSE)),
+            Step.Kind.KILL, Step.Kind.FAILOVER, Step.Kind.MOVE_SLOTS, Step.Kind.MOVE_SLOTS_THERE_AND_BACK, Step.Kind.SHORT_SILENCE,
+            Step.Kind.LONG_SILENCE)),
 
     /** What operators do while all is well. Some clients notice nothing. */
     PLANNED(EnumSet.of(Step.Kind.REWRITE, Step.Kind.BGSAVE, Step.Kind.FAILOVER, Step.Kind.MOVE_SLOTS,

@@ -1,65 +1,82 @@
 package io.granary.node.endurance;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.granary.node.endurance.feature.Feature;
-import io.granary.slots.transcript.Shrinking;
+import io.granary.slots.tier.Tier;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.random.RandomGenerator;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
 
 /**
- * Plays random sequences of steps for some time. The message of a failure has the seed and the shortest sequence that still fails. To play
- * one sequence again: {@code -Dgranary.seed=SEED}.
+ * Plays one random sequence of steps for each seed. {@code -Dgranary.seed} is the first seed, and {@code -Dgranary.seeds} their number. A
+ * seed decides the steps and the features, but not how the threads run, so a failure may need several plays to appear again.
+ *
+ * <p>A failed play leaves the files and logs of its nodes in {@code target/plays}. Its message has the command that plays the seed again.
  */
 public final class Plays {
 
-    /** The length of a test of each build. */
-    public static final int SHORT_SECONDS = 6;
-    /** The length of a long test. */
-    public static final int LONG_SECONDS = Integer.getInteger("granary.seconds", 600);
-
     private static final int STEPS = 25;
-    private static final int SHRINKING_SECONDS = 30;
-    /** How often a shorter sequence is played before it counts as good: the threads run differently each time. */
-    private static final int TRIES = 3;
+    private static final int SEEDS_OF_SOAK = 20;
 
     private Plays() {}
 
-    /** Plays a sequence and returns what was wrong. */
+    /** Plays a sequence and returns what was wrong. If something was, the folder has the files and logs of the nodes. */
     interface Play {
-        List<String> of(long seed, List<Step> steps);
+        List<String> of(Path folder, long seed, List<Step> steps) throws IOException;
     }
 
-    /** Plays with a new cluster for each sequence, and with features that may depend on the seed. */
-    public static void ofClusters(int seconds, Course course, Function<RandomGenerator, List<Feature>> features) {
-        play(seconds, course.steps(), (seed, steps) -> ClusterStory.play(course, features.apply(new SplittableRandom(seed)), steps));
+    /** As {@link #play}, with a new cluster and new features for each seed. */
+    public static void ofClusters(int seeds, Course course, LongFunction<List<Feature>> features) {
+        play(seeds, course.steps(), (folder, seed, steps) -> ClusterStory.play(folder, course, features.apply(seed), steps));
     }
 
-    static void play(int seconds, Set<Step.Kind> kinds, Play play) {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-        Long given = Long.getLong("granary.seed");
-        do {
-            long seed = given == null ? System.nanoTime() : given;
-            List<Step> steps = Step.sequence(new SplittableRandom(seed), kinds, STEPS);
-            List<String> problems = play.of(seed, steps);
-            if (!problems.isEmpty()) {
-                long patience = System.nanoTime() + TimeUnit.SECONDS.toNanos(SHRINKING_SECONDS);
-                List<Step> shortest = Shrinking.of(steps, less -> System.nanoTime() < patience && fails(play, seed, less));
-                assertThat(problems).as("seed %d, steps %s, shortened to %s", seed, steps, shortest).isEmpty();
-            }
-        } while (given == null && System.nanoTime() - end < 0);
-    }
-
-    private static boolean fails(Play play, long seed, List<Step> steps) {
-        for (int i = 0; i < TRIES; i++) {
-            if (!play.of(seed, steps).isEmpty()) {
-                return true;
+    /** Plays the given number of seeds; {@link Tier#SOAK} plays more. */
+    static void play(int seeds, Set<Step.Kind> kinds, Play play) {
+        long first = Long.getLong("granary.seed", 1);
+        int count = Integer.getInteger("granary.seeds", Tier.current() == Tier.SOAK ? SEEDS_OF_SOAK : seeds);
+        String test = callingTest();
+        for (long seed = first; seed < first + count; seed++) {
+            System.out.println(test + ": seed " + seed);
+            try {
+                play(test, seed, Step.sequence(new SplittableRandom(seed), kinds, STEPS), play);
+            } catch (IOException failure) {
+                throw new UncheckedIOException(failure);
             }
         }
-        return false;
+    }
+
+    private static void play(String test, long seed, List<Step> steps, Play play) throws IOException {
+        Path plays = Files.createDirectories(Path.of("target", "plays").toAbsolutePath());
+        Path folder = Files.createTempDirectory(plays, "seed-" + seed + "-");
+        List<String> problems = play.of(folder, seed, steps);
+        if (!problems.isEmpty()) {
+            String named = System.getProperty("granary.features");
+            String report = """
+                    %s
+                    steps: %s
+                    files and logs: %s
+                    to play it again: TEST_OPTS='-Dgranary.seed=%d -Dgranary.seeds=1%s' tools/test '%s'
+                    """.formatted(String.join("\n", problems), steps, folder, seed, named == null ? "" : " -Dgranary.features=" + named, test);
+            Files.writeString(folder.resolve("report"), report);
+            throw new AssertionError(report);
+        }
+        try (Stream<Path> files = Files.walk(folder)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
+            }
+        }
+    }
+
+    /** The class and the method of the running test. */
+    private static String callingTest() {
+        return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE).walk(frames -> frames
+                .filter(frame -> frame.getClassName().endsWith("Test")).findFirst()
+                .map(frame -> frame.getDeclaringClass().getSimpleName() + "#" + frame.getMethodName()).orElseThrow());
     }
 }

@@ -64,14 +64,14 @@ final class Story {
         random = new SplittableRandom(seed);
         sync = List.of("always", "everysec", NEVER).get(random.nextInt(3));
         primary = new TrialNode(folder, List.of("--save", "", "--dbfilename", "none.rdb", "--repl-diskless-sync-delay", "0"));
-        node = new TrialNode(folder, List.of("--appendonly", "yes", "--appendfsync", sync, "--save", "",
+        node = new TrialNode(folder, List.of("--appendonly", "yes", "--appendfsync", sync, "--save", "", "--logfile", "log",
                 "--aof-use-rdb-preamble", random.nextBoolean() ? "yes" : "no"));
         List<Ledger> all = new ArrayList<>(keys);
         all.add(function);
         promises = new Promises(keys, all);
     }
 
-    /** Plays the steps. Returns what was wrong, with the end of the node's log. */
+    /** Plays the steps. Returns what was wrong. The folder gets the files and the log of the node. */
     static List<String> play(Path folder, long seed, List<Step> steps) {
         Story story = new Story(folder, seed);
         try (story.node; story.primary; ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -95,7 +95,7 @@ final class Story {
             story.problems.add("a step has failed: " + failure);
         }
         if (!story.problems.isEmpty()) {
-            story.problems.add("appendfsync " + story.sync + "; the log:\n" + story.node.lastWords());
+            story.problems.add("appendfsync " + story.sync);
         }
         return List.copyOf(story.problems);
     }
@@ -139,7 +139,7 @@ final class Story {
                     diskFailed = true;
                     disk.failNextSync();
                 }
-                case KILL, POWER_LOSS, SHUTDOWN, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, PARTITION, PAUSE ->
+                case KILL, POWER_LOSS, SHUTDOWN, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, SHORT_SILENCE, LONG_SILENCE ->
                     throw new IllegalArgumentException(kind + " is no change");
             }
         } catch (IOException | UncheckedIOException _) {

@@ -1,5 +1,8 @@
 package io.granary.node.endurance;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeView;
 import io.granary.node.Surroundings;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
@@ -12,6 +15,10 @@ import io.granary.slots.Slot;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +27,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -29,12 +39,17 @@ import java.util.stream.Stream;
  */
 final class TrialCluster implements AutoCloseable {
 
+    static final int NODE_TIMEOUT_MS = 3000;
+
     private static final int SHARDS = 3;
-    private static final int TIMEOUT_MS = 3000;
     /** So long that no node counts as failed because the machine of the test is busy. */
     private static final int CALM_TIMEOUT_MS = 60_000;
     private static final int FAULT_MS = 150;
-    private static final int SILENCE_MS_MAX = 1500;
+    private static final int SHORT_SILENCE_MS_MAX = NODE_TIMEOUT_MS / 2;
+    /** A replaced primary stays silent for at least so long, and at most twice as long, while clients use its successor. */
+    private static final int REPLACED_MS = 300;
+    /** A long silence ends after this time also without an election: other steps may have left no majority, or no replica that stands. */
+    private static final long LONG_SILENCE_SECONDS_MAX = 6;
     private static final int SLOW_SYNC_MS = 20;
     private static final int DOWN_MS_MAX = 300;
     private static final int MOVED_SLOTS = 100;
@@ -48,36 +63,38 @@ final class TrialCluster implements AutoCloseable {
     private final Course course;
     /** Null if the course has none. */
     private final ReleasedNode released;
-    /** Held while a node is down, if only the memory of the other one has all writes. */
+    /** Held during a long silence, and while a node is down if only the memory of the other one has all writes. */
     private final Object ending = new Object();
+    private final AtomicInteger elections = new AtomicInteger();
     private volatile boolean over;
 
     TrialCluster(Course course, List<String> directives) {
         this.course = course;
         List<String> all = new ArrayList<>(List.of("--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority",
-                "--cluster-node-timeout", Integer.toString(course == Course.PLANNED ? CALM_TIMEOUT_MS : TIMEOUT_MS),
-                "--enable-debug-command", "yes"));
+                "--cluster-node-timeout", Integer.toString(course == Course.PLANNED ? CALM_TIMEOUT_MS : NODE_TIMEOUT_MS),
+                "--enable-debug-command", "yes", "--logfile", "log"));
         all.addAll(directives);
         cluster = EmbeddedCluster.start(ClusterPlan.of(SHARDS, 1, all.toArray(String[]::new)).in(this::surroundings));
-        released = course == Course.WITH_LAST_RELEASE ? ReleasedNode.in(cluster.directory(), all) : null;
-        if (released != null) {
-            join();
+        try {
+            released = course == Course.WITH_LAST_RELEASE ? ReleasedNode.in(cluster.directory(), all) : null;
+        } catch (RuntimeException | AssertionError missing) {
+            cluster.close();
+            throw missing;
         }
     }
 
-    /** Makes the node of the last release a replica of the first shard. */
-    private void join() {
+    /** Makes the node of the last release a replica of the first shard, if the course has one. Returns what is wrong. */
+    String complete() {
+        if (released == null) {
+            return null;
+        }
         int primary = cluster.node(0).port();
         released.start();
         boolean joined = await(WHOLE_SECONDS,
                 () -> ask(released.port(), "CLUSTER", "MEET", "127.0.0.1", Integer.toString(primary)).equals("OK"))
                 && await(WHOLE_SECONDS, () -> ask(released.port(), "CLUSTER", "REPLICATE", ask(primary, "CLUSTER", "MYID")).equals("OK"))
                 && await(WHOLE_SECONDS, this::isWhole);
-        if (!joined) {
-            String views = views();
-            close();
-            throw new IllegalStateException("the node of the last release does not join the cluster" + views);
-        }
+        return joined ? null : "the node of the last release does not join the cluster" + views();
     }
 
     private Surroundings surroundings(int port) {
@@ -95,6 +112,11 @@ final class TrialCluster implements AutoCloseable {
         return usedSlots;
     }
 
+    /** How often a replica has replaced a primary during a long silence. */
+    int elections() {
+        return elections.get();
+    }
+
     // ---- steps ----
 
     /** Takes a step. Returns when it is done, with a message if the node could not go on. */
@@ -104,15 +126,15 @@ final class TrialCluster implements AutoCloseable {
         switch (step.kind()) {
             case TURN_OFF -> ask(port, "CONFIG", "SET", "appendonly", "no");
             case TURN_ON -> ask(port, "CONFIG", "SET", "appendonly", "yes");
-            case PARTITION -> cutOff(port);
+            case SHORT_SILENCE -> silence(port, step.silence(), () -> Pause.ms(ThreadLocalRandom.current().nextInt(SHORT_SILENCE_MS_MAX)));
+            case LONG_SILENCE -> silenceUntilReplaced(usedSlot(step), step.silence(), LONG_SILENCE_SECONDS_MAX);
             case REWRITE -> ask(port, "BGREWRITEAOF");
             case BGSAVE -> ask(port, "BGSAVE");
             case FAILOVER -> ask(port, "CLUSTER", "FAILOVER");
             case MOVE_SLOTS -> move(port, false);
             case MOVE_SLOTS_THERE_AND_BACK -> move(port, true);
             default -> {
-                return released != null && port == released.port() ? disturbReleased(step.kind())
-                        : disturb(cluster.node(ports.indexOf(port)), step.kind());
+                return released != null && port == released.port() ? endReleased() : disturb(cluster.node(ports.indexOf(port)), step.kind());
             }
         }
         return null;
@@ -127,7 +149,6 @@ final class TrialCluster implements AutoCloseable {
             case POWER_LOSS -> {
                 return end(node, true);
             }
-            case PAUSE -> silence(node);
             case FULL_DISK -> disk.fullFor(FAULT_MS);
             case SLOW_DISK -> disk.slowFor(FAULT_MS, SLOW_SYNC_MS);
             default -> throw new IllegalArgumentException(kind + " is no step of a cluster");
@@ -135,14 +156,10 @@ final class TrialCluster implements AutoCloseable {
         return null;
     }
 
-    /** A process can be killed or paused. Its disk is that of this machine. */
-    private String disturbReleased(Step.Kind kind) {
+    /** Kills the process and starts it again. This replaces all faults of its disk, which is that of this machine. */
+    private String endReleased() {
         synchronized (released) {
-            if (over) {
-                return null;
-            } else if (kind == Step.Kind.PAUSE) {
-                released.pause(ThreadLocalRandom.current().nextInt(SILENCE_MS_MAX));
-            } else {
+            if (!over) {
                 released.kill();
                 Pause.ms(ThreadLocalRandom.current().nextInt(DOWN_MS_MAX));
                 released.start();
@@ -215,27 +232,113 @@ final class TrialCluster implements AutoCloseable {
         }
     }
 
-    /** Makes the node silent for a while, unless it is down or silent already. */
-    private static void silence(EmbeddedNode node) {
-        try {
-            node.pause();
-            Pause.ms(ThreadLocalRandom.current().nextInt(SILENCE_MS_MAX));
-        } catch (IllegalStateException | RejectedExecutionException _) {
-            // another step has ended the node
-        } finally {
-            node.resume();
-        }
+    /** One of the slots that clients use. */
+    int usedSlot(Step step) {
+        List<Integer> slots = usedSlots.stream().sorted().toList();
+        return slots.isEmpty() ? 0 : slots.get(step.node() % slots.size());
     }
 
     /**
-     * Cuts the network between the node and all others for a while. Clients still reach it, and the connections that a process has opened
-     * remain.
+     * Makes the primary of a slot silent until a replica has replaced it. No other step may run, so the election has to happen. Returns
+     * what is wrong.
      */
-    private void cutOff(int port) {
+    String replacePrimary(int slot, Silence silence) {
+        if (!await(WHOLE_SECONDS, () -> isWhole() && ports().stream().allMatch(TrialCluster::isReplaceable))) {
+            return "not all replicas may stand for election" + views();
+        }
+        int before = elections();
+        silenceUntilReplaced(slot, silence, WHOLE_SECONDS);
+        return elections() > before ? null : "no replica has replaced the primary of slot " + slot + " during a " + silence + views();
+    }
+
+    /** Whether a node is a replica, or a primary whose replicas know that they count for its quorum. It tells them in its log. */
+    private static boolean isReplaceable(int port) {
+        String replication = ask(port, "INFO", "replication");
+        return replication.contains("role:slave") || numbers(replication, "write_quorum_replicas:").anyMatch(counted -> counted > 0)
+                && numbers(replication, "master_repl_offset:").allMatch(offset -> replicasReach(port, offset));
+    }
+
+    private static boolean replicasReach(int port, long offset) {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        while (numbers(ask(port, "INFO", "replication"), ",offset=").anyMatch(reached -> reached < offset)) {
+            if (System.nanoTime() - end > 0) {
+                return false;
+            }
+            Pause.ms(10);
+        }
+        return true;
+    }
+
+    /** The numbers that follow a label in a text. */
+    private static LongStream numbers(String text, String label) {
+        return Pattern.compile(label + "(\\d+)").matcher(text).results().mapToLong(match -> Long.parseLong(match.group(1)));
+    }
+
+    /** Does nothing if no running node of this JVM owns the slot. */
+    private void silenceUntilReplaced(int slot, Silence silence, long seconds) {
+        synchronized (ending) {
+            runningViews().filter(view -> view.isMine(slot)).findFirst().ifPresent(old -> silence(old.myself().knownPort(), silence, () -> {
+                if (await(seconds, () -> runningViews().anyMatch(view -> hasSucceeded(view.owner(slot), old)))) {
+                    elections.incrementAndGet();
+                    Pause.ms(REPLACED_MS + ThreadLocalRandom.current().nextInt(REPLACED_MS));
+                }
+            }));
+        }
+    }
+
+    /** Whether the owner of a slot, which may be null, is a former replica of the primary that had the old view. */
+    private static boolean hasSucceeded(NodeView owner, ClusterView old) {
+        return owner != null && owner.configEpoch() > old.myself().configEpoch()
+                && old.replicasOf(old.myself().id()).stream().anyMatch(replica -> replica.id().equals(owner.id()));
+    }
+
+    /** How the running nodes see the cluster. Unlike a command, this does not wait for a paused node. */
+    private Stream<ClusterView> runningViews() {
+        return cluster.nodes().stream().mapMulti((node, views) -> {
+            synchronized (node) {
+                if (node.isRunning()) {
+                    views.accept(node.view());
+                }
+            }
+        });
+    }
+
+    /** Makes a node silent while an action runs. A cut does not stop the connections that the node of the last release has opened. */
+    private void silence(int port, Silence silence, Runnable meanwhile) {
+        if (silence == Silence.PAUSE) {
+            pause(port, meanwhile);
+            return;
+        }
         List<Integer> others = ports().stream().filter(other -> other != port).toList();
-        others.forEach(other -> network.cut(port, other));
-        Pause.ms(ThreadLocalRandom.current().nextInt(SILENCE_MS_MAX));
+        for (int other : others) {
+            if (silence != Silence.DEAF) {
+                network.cutOneWay(port, other);
+            }
+            if (silence != Silence.MUTE) {
+                network.cutOneWay(other, port);
+            }
+        }
+        meanwhile.run();
         others.forEach(other -> network.heal(port, other));
+    }
+
+    /** Does nothing if the node is down or paused already. */
+    private void pause(int port, Runnable meanwhile) {
+        if (released != null && port == released.port()) {
+            synchronized (released) {
+                released.pause(meanwhile);
+            }
+            return;
+        }
+        EmbeddedNode node = cluster.node(ports().indexOf(port));
+        try {
+            node.pause();
+            meanwhile.run();
+        } catch (IllegalStateException | RejectedExecutionException _) {
+            // another step has ended or paused the node
+        } finally {
+            node.resume();
+        }
     }
 
     /**
@@ -322,7 +425,7 @@ final class TrialCluster implements AutoCloseable {
         for (int port : ports()) {
             views.append('\n').append(port).append(":\n").append(ask(port, "CLUSTER", "NODES")).append(ask(port, "INFO", "replication"));
         }
-        return released == null ? views.toString() : views + "\nthe log of the last release:\n" + released.lastWords();
+        return views.toString();
     }
 
     /** Each replica has the data of its primary. Returns what is wrong. */
@@ -342,6 +445,36 @@ final class TrialCluster implements AutoCloseable {
             }
         }
         return null;
+    }
+
+    /** The first internal fault that a node has logged; null if there is none. Only such a message has a stack trace. */
+    String loggedFault() throws IOException {
+        try (Stream<Path> folders = Files.list(cluster.directory())) {
+            for (Path folder : folders.toList()) {
+                List<String> lines = Files.readAllLines(folder.resolve("log"), StandardCharsets.ISO_8859_1);
+                for (int i = 2; i < lines.size(); i++) {
+                    if (lines.get(i).startsWith("\tat ")) {
+                        return "node " + folder.getFileName() + " has logged a fault: " + String.join("\n", lines.subList(i - 2, i + 1));
+                    }
+                }
+            }
+        }
+        return null;
+    }
+
+    /** Stops all nodes. The folder gets their files and logs, and what their threads were doing. */
+    void keepFiles(Path folder) throws IOException {
+        ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+                .dumpThreads(folder.resolve("threads").toString(), HotSpotDiagnosticMXBean.ThreadDumpFormat.TEXT_PLAIN);
+        if (released != null) {
+            released.kill();
+        }
+        cluster.nodes().forEach(EmbeddedNode::stop);
+        try (Stream<Path> files = Files.walk(cluster.directory())) {
+            for (Path file : files.skip(1).toList()) {
+                Files.copy(file, folder.resolve(cluster.directory().relativize(file)));
+            }
+        }
     }
 
     @Override

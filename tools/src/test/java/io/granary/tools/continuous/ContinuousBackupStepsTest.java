@@ -3,6 +3,7 @@ package io.granary.tools.continuous;
 import io.granary.node.endurance.Course;
 import io.granary.node.endurance.Plays;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -13,6 +14,6 @@ class ContinuousBackupStepsTest {
 
     @Test
     void aBackupOutlivesRandomSteps() {
-        Plays.ofClusters(Plays.LONG_SECONDS, Course.WITH_FILES, random -> List.of(new ContinuousBackups(random)));
+        Plays.ofClusters(1, Course.WITH_FILES, seed -> List.of(new ContinuousBackups(new SplittableRandom(seed))));
     }
 }

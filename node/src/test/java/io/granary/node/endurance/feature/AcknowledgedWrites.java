@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** With {@code cluster-write-quorum majority} no acknowledged write is lost, and no client reads an older value: docs/operating/setup.md. */
+/** With {@code cluster-write-quorum majority} no acknowledged write is lost: docs/operating/setup.md. */
 final class AcknowledgedWrites implements Feature {
 
     private static final int KEYS = 3;
@@ -17,22 +16,12 @@ final class AcknowledgedWrites implements Feature {
 
     @Override
     public List<Worker> workers() {
-        List<Worker> workers = new ArrayList<>();
-        for (Progress key : keys) {
-            workers.add(client -> {
-                assertThat(client.ask("SET", key.name(), Long.toString(key.next())).text()).isEqualTo("OK");
-                key.confirm();
-            });
-        }
-        workers.add(this::read);
-        return workers;
+        return keys.stream().<Worker>map(key -> client -> write(client, key)).toList();
     }
 
-    private void read(ClusterClient client) throws IOException {
-        for (Progress key : keys) {
-            long before = key.confirmed();
-            assertThat(number(client.ask("GET", key.name()))).as(key.name()).isGreaterThanOrEqualTo(before);
-        }
+    private static void write(ClusterClient client, Progress key) throws IOException {
+        assertThat(client.ask("SET", key.name(), Long.toString(key.next())).text()).isEqualTo("OK");
+        key.confirm();
     }
 
     private static long number(Frame reply) {

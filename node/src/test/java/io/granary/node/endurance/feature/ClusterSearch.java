@@ -13,16 +13,14 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * An index over all slots has each key exactly once, also while slots move and primaries fail, and every node finds the same: docs/features/search.md. Some
- * keys never change, so every search has to find all of them. A node of the last release does no harm, but it cannot search.
+ * keys never change, so every search has to find all of them.
  */
 final class ClusterSearch implements Feature {
 
     private static final int KEYS = 100;
     private static final int COLOURS = 5;
-    /** What a node of the last release answers. */
-    private static final String OLD_NODE = "ERR unknown command";
     /** What a search may answer while a shard has no node that serves it. */
-    private static final List<String> UNAVAILABLE = List.of("CLUSTERDOWN", "LOADING", "MASTERDOWN", "UNCONFIRMED", OLD_NODE);
+    private static final List<String> UNAVAILABLE = List.of("CLUSTERDOWN", "LOADING", "MASTERDOWN", "UNCONFIRMED");
     private static final long PATIENCE_SECONDS = 30;
 
     @Override
@@ -86,12 +84,9 @@ final class ClusterSearch implements Feature {
             for (int i = 0; i < COLOURS; i++) {
                 Frame found = search(client, port, "c" + i);
                 long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-                while (found.isError() && !found.text().startsWith(OLD_NODE) && System.nanoTime() - end < 0) {
+                while (found.isError() && System.nanoTime() - end < 0) {
                     Pause.ms(10);
                     found = search(client, port, "c" + i);
-                }
-                if (found.isError() && (found.text().startsWith(OLD_NODE) || found.text().contains("older version"))) {
-                    return;
                 }
                 assertThat(found.isError()).as(found.toString()).isFalse();
                 assertThat(names(found)).as("port %d: the documents with colour c%d", port, i).containsExactlyElementsOf(expected.get(i));

@@ -3,17 +3,18 @@ package io.granary.node.endurance.feature;
 import io.granary.node.embedded.NodePorts;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.function.Predicate;
-import java.util.random.RandomGenerator;
 
 /**
  * The table of all features. {@code ContinuousBackupStepsTest} in {@code tools} has one more, because backups belong to that module.
  */
 public final class Features {
 
-    /** So many take part in one play. With more, each would have too little of the processor. */
-    private static final int TOGETHER = 3;
+    /** So many seeds in a row, from 1 on, play each feature once. With all features in one play, each has too little of the processor. */
+    public static final int SEEDS_FOR_ALL = 2;
 
     private Features() {}
 
@@ -46,28 +47,33 @@ public final class Features {
         return List.of(new FollowedServer(0));
     }
 
-    /** Some features, by chance, or those that {@code -Dgranary.features=Databases,NewerTypes} names. */
-    public static List<Feature> some(RandomGenerator random) {
-        return some(random, _ -> true);
+    /** The features of a seed, or the features that {@code -Dgranary.features=Databases,NewerTypes} names. */
+    public static List<Feature> some(long seed) {
+        return some(seed, _ -> true);
     }
 
-    /** As {@link #some(RandomGenerator)}, but only features that work during upgrades. */
-    public static List<Feature> someForUpgrades(RandomGenerator random) {
-        return some(random, Feature::worksDuringUpgrades);
+    /** As {@link #some(long)}, but only features that work during upgrades. */
+    public static List<Feature> someForUpgrades(long seed) {
+        return some(seed, Feature::worksDuringUpgrades);
     }
 
-    private static List<Feature> some(RandomGenerator random, Predicate<Feature> condition) {
+    private static List<Feature> some(long seed, Predicate<Feature> condition) {
         List<Feature> all = all();
-        List<Feature> chosen = new ArrayList<>(all.stream().filter(condition).toList());
         String named = System.getProperty("granary.features");
-        if (named != null) {
-            List<String> names = Arrays.asList(named.split(","));
-            chosen.removeIf(feature -> !names.contains(feature.getClass().getSimpleName()));
-        }
-        while (named == null && chosen.size() > TOGETHER) {
-            chosen.remove(random.nextInt(chosen.size()));
-        }
+        List<Feature> chosen = (named == null ? share(all, seed) : named(all, named)).stream().filter(condition).toList();
         all.stream().filter(feature -> !chosen.contains(feature)).forEach(Feature::close);
         return chosen;
+    }
+
+    private static List<Feature> share(List<Feature> all, long seed) {
+        List<Feature> shuffled = new ArrayList<>(all);
+        Collections.shuffle(shuffled, new SplittableRandom(Math.floorDiv(seed - 1, SEEDS_FOR_ALL)));
+        int share = Math.floorMod(seed - 1, SEEDS_FOR_ALL);
+        return shuffled.subList(all.size() * share / SEEDS_FOR_ALL, all.size() * (share + 1) / SEEDS_FOR_ALL);
+    }
+
+    private static List<Feature> named(List<Feature> all, String names) {
+        return Arrays.stream(names.split(",")).map(name -> all.stream().filter(each -> each.getClass().getSimpleName().equals(name))
+                .findFirst().orElseThrow(() -> new IllegalArgumentException("there is no feature " + name))).toList();
     }
 }

@@ -40,15 +40,7 @@ final class FollowedServer implements Feature {
     }
 
     @Override
-    public boolean worksDuringUpgrades() {
-        return false;
-    }
-
-    @Override
     public void begin(ClusterClient client) throws IOException {
-        if (!RedisServer.isInstalled()) {
-            return;
-        }
         source = RedisServer.start("--repl-diskless-sync-delay", "0");
         writer = Connection.to(source.port());
         SampleValues.fill(source.connection(), "before:");
@@ -66,7 +58,7 @@ final class FollowedServer implements Feature {
 
     @Override
     public List<Worker> workers() {
-        return source == null ? List.of() : List.of(_ -> write());
+        return List.of(_ -> write());
     }
 
     private void write() {
@@ -84,9 +76,6 @@ final class FollowedServer implements Feature {
 
     @Override
     public void check(ClusterClient client) throws IOException {
-        if (source == null) {
-            return;
-        }
         String name = "127.0.0.1:" + source.port();
         String offset = source.ask("INFO", "replication").text().replaceAll("(?s).*master_repl_offset:(\\d+).*", "$1");
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);

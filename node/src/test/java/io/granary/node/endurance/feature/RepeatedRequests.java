@@ -11,12 +11,6 @@ final class RepeatedRequests implements Feature {
 
     private final Count count = new Count("the requests");
 
-    /** The last release answers some requests that have run with CLUSTERDOWN. */
-    @Override
-    public boolean worksDuringUpgrades() {
-        return false;
-    }
-
     @Override
     public List<Worker> workers() {
         return List.of(this::increment);

@@ -31,12 +31,6 @@ abstract class StandaloneFeature implements Feature {
         return true;
     }
 
-    /** All nodes have to be upgraded before the port is turned on. */
-    @Override
-    public final boolean worksDuringUpgrades() {
-        return false;
-    }
-
     final int port() {
         return port;
     }

@@ -28,11 +28,6 @@ final class WordsAndVectors implements Feature {
     private static final long PATIENCE_SECONDS = 30;
 
     @Override
-    public boolean worksDuringUpgrades() {
-        return false;
-    }
-
-    @Override
     public void begin(ClusterClient client) throws IOException {
         int port = client.ports().getFirst();
         assertThat(client.askNode(port, "FT.CREATE", "articles", "PREFIX", "1", "article:", "SCHEMA", "title", "TEXT", "colour", "TAG", "place", "VECTOR",

@@ -29,12 +29,6 @@ final class Zones implements Feature {
         }
     }
 
-    /** A node of the last release does not know the value {@code zones}. */
-    @Override
-    public boolean worksDuringUpgrades() {
-        return false;
-    }
-
     @Override
     public void begin(ClusterClient client) throws IOException {
         setAll(client);
