@@ -1,5 +1,6 @@
 package io.granary.resp;
 
+import io.netty.buffer.ByteBuf;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -11,6 +12,40 @@ import org.jspecify.annotations.Nullable;
  * preserve all bytes.
  */
 public sealed interface Frame {
+
+    /**
+     * Decodes a value that Granary has encoded itself. Use a {@link FrameDecoder} for the bytes of a peer.
+     *
+     * @throws IllegalStateException if the bytes do not begin with a complete value
+     */
+    static Frame of(byte[] bytes) {
+        FrameDecoder decoder = new FrameDecoder();
+        decoder.feed(bytes);
+        return first(decoder);
+    }
+
+    /** As {@link #of(byte[])}, for bytes in several buffers. Releases the buffers. */
+    static Frame of(List<ByteBuf> chunks) {
+        FrameDecoder decoder = new FrameDecoder();
+        try {
+            chunks.forEach(decoder::feed);
+        } finally {
+            chunks.forEach(ByteBuf::release);
+        }
+        return first(decoder);
+    }
+
+    private static Frame first(FrameDecoder decoder) {
+        try {
+            Frame frame = decoder.next();
+            if (frame == null) {
+                throw new IllegalStateException("an incomplete value");
+            }
+            return frame;
+        } catch (ProtocolException damaged) {
+            throw new IllegalStateException(damaged);
+        }
+    }
 
     /** A status reply such as {@code OK}. */
     record SimpleString(String text) implements Frame {}

@@ -1,13 +1,13 @@
 package io.granary.node.dispatch;
 
 import io.granary.resp.Frame;
-import io.granary.resp.FrameDecoder;
-import io.granary.resp.ProtocolException;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.Request;
+import io.netty.buffer.ByteBuf;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.util.Objects;
+import java.util.ArrayList;
+import java.util.List;
 
 /** The requests that the node itself makes ({@link InternalCommands}), and their replies. */
 public final class InternalRequests {
@@ -16,34 +16,37 @@ public final class InternalRequests {
 
     /** A request in memory of its own, because the log reads long arguments only at the end of the step. */
     public static Request of(byte[]... arguments) {
-        long size = 0;
-        for (byte[] argument : arguments) {
-            size += argument.length;
+        MemorySegment[] segments = new MemorySegment[arguments.length];
+        for (int i = 0; i < segments.length; i++) {
+            segments[i] = MemorySegment.ofArray(arguments[i]);
         }
-        MemorySegment bytes = Arena.ofAuto().allocate(Math.max(1, size));
+        return of(Arena.ofAuto(), segments);
+    }
+
+    /** A request in memory of the arena, which has to stay open until the end of the step. */
+    public static Request of(Arena arena, MemorySegment... arguments) {
+        long size = 0;
+        for (MemorySegment argument : arguments) {
+            size += argument.byteSize();
+        }
+        MemorySegment bytes = arena.allocate(Math.max(1, size));
         Request request = new Request();
         request.begin(bytes);
-        int at = 0;
-        for (byte[] argument : arguments) {
-            MemorySegment.copy(MemorySegment.ofArray(argument), 0, bytes, at, argument.length);
-            request.add(at, argument.length);
-            at += argument.length;
+        long at = 0;
+        for (MemorySegment argument : arguments) {
+            MemorySegment.copy(argument, 0, bytes, at, argument.byteSize());
+            request.add(Math.toIntExact(at), Math.toIntExact(argument.byteSize()));
+            at += argument.byteSize();
         }
         return request;
     }
 
     /** Takes the only reply of a buffer. */
     static Frame takeReply(ReplyBuffer replies) {
-        FrameDecoder decoder = new FrameDecoder();
-        replies.drain(chunk -> {
-            decoder.feed(chunk);
-            chunk.release();
-        });
+        List<ByteBuf> chunks = new ArrayList<>();
+        replies.drain(chunks::add);
+        Frame reply = Frame.of(chunks);
         replies.reuse();
-        try {
-            return Objects.requireNonNull(decoder.next());
-        } catch (ProtocolException impossible) {
-            throw new IllegalStateException(impossible);
-        }
+        return reply;
     }
 }

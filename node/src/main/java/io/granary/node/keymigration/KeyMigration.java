@@ -5,13 +5,13 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
 import io.granary.node.commands.ValuePayload;
 import io.granary.resp.RequestEncoder;
+import io.granary.resp.RequestWriter;
 import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -236,17 +236,14 @@ final class KeyMigration {
     }
 
     private void send(byte[] key, long ttlMs, MemorySegment payload) throws TransferException {
-        String ttl = Long.toString(ttlMs);
-        String command = keyspace.numbers().areDistributed(transfer.database()) ? "$14\r\nRESTORE-ASKING\r\n" : "$7\r\nRESTORE\r\n";
-        put(ascii("*" + (transfer.replace() ? 5 : 4) + "\r\n" + command + "$" + key.length + "\r\n"));
-        put(key);
-        put(ascii("\r\n$" + ttl.length() + "\r\n" + ttl + "\r\n$" + payload.byteSize() + "\r\n"));
-        put(payload);
-        put(ascii(transfer.replace() ? "\r\n$7\r\nREPLACE\r\n" : "\r\n"));
-    }
-
-    private static byte[] ascii(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
+        RequestWriter<TransferException> writer = new RequestWriter<>(this::put);
+        writer.begin(transfer.replace() ? 5 : 4, keyspace.numbers().areDistributed(transfer.database()) ? "RESTORE-ASKING" : "RESTORE");
+        writer.argument(key);
+        writer.argument(ttlMs);
+        writer.argument(payload);
+        if (transfer.replace()) {
+            writer.argument("REPLACE");
+        }
     }
 
     private void put(byte[] bytes) throws TransferException {

@@ -1,9 +1,11 @@
 package io.granary.node.slotmigration;
 
+import io.granary.resp.RequestEncoder;
+import io.granary.resp.RequestWriter;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.StandardCharsets;
+import java.lang.foreign.ValueLayout;
 
 /**
  * Appends records to a queue, packed as {@link PackedRecords} into requests. A request has records of one slot and one database. Each
@@ -22,13 +24,14 @@ final class RecordRequests {
     private static final int LINE_END_BYTES = 2;
 
     private final RequestBlocks blocks;
+    private final RequestWriter<RuntimeException> writer;
     private final String unit;
 
     private int slot = -1;
     private int database;
 
     /** The beginning of each request for this slot and database. */
-    private String beginning = "";
+    private byte[] beginning = {};
 
     // The records of the open request in the block: where they begin, where the next one goes, and where they have to end. All are 0 if no
     // request is open.
@@ -40,15 +43,15 @@ final class RecordRequests {
     RecordRequests(RequestBlocks blocks, String unit) {
         this.blocks = blocks;
         this.unit = unit;
+        writer = new RequestWriter<>(bytes -> blocks.add(bytes.toArray(ValueLayout.JAVA_BYTE)));
     }
 
     /** Tells the target how many keys of a slot will follow ({@link ExpectedKeys}). No request may be open. */
     void announce(int ofSlot, long keys) {
-        add("*5\r\n$7\r\nCLUSTER\r\n$9\r\nSYNCSLOTS\r\n$4\r\nKEYS\r\n" + argument(Integer.toString(ofSlot))
-                + argument(Long.toString(keys)));
+        blocks.add(RequestEncoder.encode("CLUSTER", "SYNCSLOTS", "KEYS", Integer.toString(ofSlot), Long.toString(keys)));
     }
 
-    /** Adds a record. The value lies in {@code memory} behind the key. */
+    /** Adds a record. The value lies in {@code memory} after the key. */
     void add(
             int ofDatabase, int ofSlot, byte part, long expiryMs, int use, MemorySegment memory, long key, int keyLength, int length) {
         int bytes = PackedRecords.HEAD_BYTES + keyLength + length;
@@ -91,29 +94,22 @@ final class RecordRequests {
         if (bytes > PACK_BYTES) {
             return false;
         }
-        first = blocks.room(beginning.length() + LENGTH_BYTES + bytes + LINE_END_BYTES) + beginning.length() + LENGTH_BYTES;
+        first = blocks.room(beginning.length + LENGTH_BYTES + bytes + LINE_END_BYTES) + beginning.length + LENGTH_BYTES;
         limit = Math.min(first + PACK_BYTES, RequestBlocks.BLOCK_BYTES - LINE_END_BYTES);
         at = first;
         return true;
     }
 
-    private String beginning() {
-        boolean standalone = database != 0;
-        return (standalone ? "*7" : "*6") + "\r\n$7\r\nCLUSTER\r\n$9\r\nSYNCSLOTS\r\n$7\r\nRECORDS\r\n" + argument(Integer.toString(slot))
-                + argument(unit) + (standalone ? argument(Integer.toString(database - StandaloneDatabases.FIRST)) : "");
-    }
-
-    private static String argument(String text) {
-        return "$" + text.length() + "\r\n" + text + "\r\n";
+    private byte[] beginning() {
+        return database == 0 ? RequestWriter.beginning(6, "CLUSTER", "SYNCSLOTS", "RECORDS", Integer.toString(slot), unit)
+                : RequestWriter.beginning(7, "CLUSTER", "SYNCSLOTS", "RECORDS", Integer.toString(slot), unit,
+                        Integer.toString(database - StandaloneDatabases.FIRST));
     }
 
     /** Appends everything before the records, which have so many bytes. */
     private void begin(int bytes) {
-        add(beginning + "$" + bytes + "\r\n");
-    }
-
-    private void add(String text) {
-        blocks.add(text.getBytes(StandardCharsets.US_ASCII));
+        blocks.add(beginning);
+        writer.beginArgument(bytes);
     }
 
     private void addLong(
@@ -125,7 +121,7 @@ final class RecordRequests {
         blocks.filled(head + PackedRecords.HEAD_BYTES);
         blocks.copy(memory, key, keyLength);
         blocks.copy(valueMemory, value, length);
-        add("\r\n");
+        writer.endArgument();
     }
 
     /** Completes the open request, if there is one. */

@@ -3,13 +3,13 @@ package io.granary.tools.client;
 import io.granary.resp.Frame;
 import io.granary.resp.Frame.ErrorFrame;
 import io.granary.resp.FrameDecoder;
+import io.granary.resp.RequestWriter;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.foreign.MemorySegment;
 import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
@@ -21,18 +21,28 @@ public final class Connection implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 16 * 1024;
     private static final long ARGUMENT_BYTES_MAX = 512L << 20;
-    private static final byte[] LINE_END = {'\r', '\n'};
 
     private final Socket socket;
     private final OutputStream out;
-    private final WritableByteChannel channel;
+    private final RequestWriter<IOException> writer;
     private final FrameDecoder decoder = new FrameDecoder();
     private final byte[] received = new byte[BUFFER_BYTES];
 
     private Connection(Socket socket) throws IOException {
         this.socket = socket;
         this.out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
-        this.channel = Channels.newChannel(out);
+        WritableByteChannel channel = Channels.newChannel(out);
+        writer = new RequestWriter<>(new RequestWriter.Destination<>() {
+            @Override
+            public void write(MemorySegment bytes) throws IOException {
+                channel.write(bytes.asByteBuffer());
+            }
+
+            @Override
+            public void write(byte[] bytes) throws IOException {
+                out.write(bytes);
+            }
+        });
     }
 
     /** Connects, and authenticates if a password is configured. A node that requires no password accepts any. */
@@ -127,18 +137,18 @@ public final class Connection implements AutoCloseable {
 
     /** Writes one argument at a time, because the whole command may be larger than the heap. */
     private void write(Object[] command) throws IOException {
-        out.write(("*" + command.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
+        writer.begin(command.length);
         for (Object word : command) {
-            if (word instanceof Streamed content) {
-                out.write(("$" + content.length() + "\r\n").getBytes(StandardCharsets.US_ASCII));
-                content.writeTo(out);
-                out.write(LINE_END);
-                continue;
+            switch (word) {
+                case Streamed content -> {
+                    writer.beginArgument(content.length());
+                    content.writeTo(out);
+                    writer.endArgument();
+                }
+                case byte[] raw -> writer.argument(raw);
+                case MemorySegment raw -> writer.argument(raw);
+                default -> writer.argument(word.toString().getBytes(StandardCharsets.UTF_8));
             }
-            ByteBuffer bytes = bytes(word);
-            out.write(("$" + bytes.remaining() + "\r\n").getBytes(StandardCharsets.US_ASCII));
-            channel.write(bytes);
-            out.write(LINE_END);
         }
     }
 
@@ -148,14 +158,6 @@ public final class Connection implements AutoCloseable {
             write(command);
         }
         return answers(commands.size());
-    }
-
-    private static ByteBuffer bytes(Object word) {
-        return switch (word) {
-            case byte[] raw -> ByteBuffer.wrap(raw);
-            case MemorySegment raw -> raw.asByteBuffer();
-            default -> StandardCharsets.UTF_8.encode(word.toString());
-        };
     }
 
     /** Returns the next reply, in the order in which commands were sent; an error becomes an {@link ErrorReply}. */

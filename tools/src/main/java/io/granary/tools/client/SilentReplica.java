@@ -1,5 +1,7 @@
 package io.granary.tools.client;
 
+import io.granary.node.replication.Handshake.Step;
+import io.granary.node.replication.Handshake.Wish;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.CountDownLatch;
@@ -46,8 +48,7 @@ public final class SilentReplica implements AutoCloseable {
 
     private void run() {
         try {
-            connection.ask("REPLCONF", "capa", "eof", "capa", "psync2");
-            offset = Long.parseLong(connection.ask("PSYNC", "?", "-1").split(" ")[2]);
+            offset = ((Step.FullSync) connection.synchronize(new Wish(null, 0, false))).offset();
             connection.copySnapshot(connection.line(), OutputStream.nullOutputStream());
             acknowledge();
             synced = true;

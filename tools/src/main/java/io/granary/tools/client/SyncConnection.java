@@ -1,5 +1,10 @@
 package io.granary.tools.client;
 
+import io.granary.node.network.Login;
+import io.granary.node.replication.Handshake;
+import io.granary.node.replication.Handshake.Introduction;
+import io.granary.node.replication.Handshake.Step;
+import io.granary.node.replication.Handshake.Wish;
 import io.granary.resp.RequestEncoder;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -60,6 +65,31 @@ public final class SyncConnection implements AutoCloseable {
     public String ask(String... words) throws IOException {
         say(words);
         return line();
+    }
+
+    /**
+     * Asks for the replication log as a replica does.
+     *
+     * @return a {@link Step.FullSync}, or a {@link Step.Continue} if the wish names a history
+     * @throws IOException with the error of the primary, if it refuses
+     */
+    public Step synchronize(Wish wish) throws IOException {
+        // the connection has logged in, and has no port for clients
+        Handshake handshake = new Handshake(new Introduction(new Login("", ""), 0, ""), wish);
+        say(handshake.opening());
+        while (true) {
+            String line = line();
+            Step step = handshake.answered(line);
+            switch (step) {
+                case Step.Send(byte[] requests) -> say(requests);
+                case Step.Wait _ -> { }
+                case Step.Retry _, Step.Refuse _ ->
+                        throw new IOException(line.startsWith("-") ? line.substring(1) : "unexpected answer of the primary: " + line);
+                case Step.FullSync _, Step.Continue _ -> {
+                    return step;
+                }
+            }
+        }
     }
 
     /** Reads a line. Empty lines only show that the primary is alive, so they are skipped. */

@@ -1,6 +1,7 @@
 package io.granary.tools.continuous;
 
-import io.granary.slots.command.FeatureLevel;
+import io.granary.node.replication.Handshake.Step;
+import io.granary.node.replication.Handshake.Wish;
 import io.granary.tools.backup.DiskFailure;
 import io.granary.tools.backup.DiskOutput;
 import io.granary.tools.client.Access;
@@ -20,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class Receiver implements AutoCloseable {
 
     private static final int PIECE_BYTES = 64 * 1024;
-    private static final String NO_REPLICATION_ID = "?";
-    private static final String CONTINUED = "+CONTINUE";
 
     private interface DiskTask {
         void run() throws IOException;
@@ -92,7 +91,7 @@ final class Receiver implements AutoCloseable {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNanos);
     }
 
-    /** The offset of the snapshot, if there is a log behind it; -1 otherwise. */
+    /** The offset of the snapshot, if there is a log after it; -1 otherwise. */
     long firstOffset() {
         Recording now = recording;
         return now == null || now.segments().isEmpty() ? -1 : now.first();
@@ -137,37 +136,32 @@ final class Receiver implements AutoCloseable {
     }
 
     private void receive(SyncConnection primary) throws IOException {
-        primary.ask("REPLCONF", "capa", "eof", "capa", "psync2", "capa", "setslot", "capa",
-                "level:" + FeatureLevel.LATEST.number());
         String kept = primary.ask("REPLCONF", "backup", "1");
         if (!kept.startsWith("+OK")) {
             throw new DiskFailure(new IOException("the node does not support continuous backups (" + kept.substring(1) + ")"));
         }
         Recording former = recording;
-        String answer;
+        Step answer;
         if (former == null) {
-            answer = primary.ask("PSYNC", NO_REPLICATION_ID, "-1");
+            answer = primary.synchronize(new Wish(null, 0, false));
         } else {
             Recording.End end = fromDisk(former::end);
             long offset = Math.min(end.offset(), shared);
-            answer = primary.ask("PSYNC", former.segments().getLast().id(), Long.toString(offset + 1));
-            if (answer.startsWith(CONTINUED)) {
-                resume(primary, fromDisk(() -> LogFile.resume(former, end, offset)), answer.substring(CONTINUED.length()).strip());
+            answer = primary.synchronize(new Wish(former.segments().getLast().id(), offset + 1, false));
+            if (answer instanceof Step.Continue continued) {
+                resume(primary, fromDisk(() -> LogFile.resume(former, end, offset)), continued.id());
                 return;
             }
         }
-        String[] words = answer.split(" ");
-        if (!words[0].equals("+FULLRESYNC") || words.length != 3) {
-            throw new IOException(answer.startsWith("-") ? answer.substring(1) : "unexpected answer to PSYNC: " + answer);
-        }
+        Step.FullSync sync = (Step.FullSync) answer;
         recording = null;
-        takeSnapshot(primary, words[1], Long.parseLong(words[2]));
+        takeSnapshot(primary, sync.id(), sync.offset());
     }
 
-    /** @param id the replication ID under which the log continues; empty for the same one */
-    private void resume(SyncConnection primary, LogFile file, String id) throws IOException {
+    /** @param id the replication ID under which the log continues; null for the same one */
+    private void resume(SyncConnection primary, LogFile file, @Nullable String id) throws IOException {
         try (file) {
-            if (!id.isEmpty()) {
+            if (id != null) {
                 onDisk(() -> file.rename(id));
             }
             follow(primary, file);

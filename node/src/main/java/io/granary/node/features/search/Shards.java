@@ -9,13 +9,10 @@ import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
-import io.granary.resp.FrameDecoder;
-import io.granary.resp.ProtocolException;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
-import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -23,12 +20,12 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,12 +40,13 @@ final class Shards {
     private static final long RETRY_MS = 20;
     private static final long LOOK_MS = 50;
     private static final int FRAME_BYTES = 40;
+    /** The beginning of the error of a node whose version cannot search. */
+    private static final String OLD = "ERR unknown subcommand";
     /**
-     * The beginnings of errors of nodes that will answer later, or whose replica may answer: they still load, have not heard of the index, or are of
-     * an older version.
+     * The beginnings of errors of nodes that will answer later, or whose replica may answer: they still load, have not heard of the index,
+     * or are of an older version.
      */
-    private static final List<String> LATER = List.of(NodeSearch.UNKNOWN, "LOADING", "MASTERDOWN", "ERR unknown subcommand");
-    private static final String OLD = LATER.getLast();
+    private static final List<String> LATER = List.of(NodeSearch.UNKNOWN, "LOADING", "MASTERDOWN", OLD);
     /** After so many tries, no replica has answered for a node of an older version. */
     private static final int OLD_ROUNDS = 5;
 
@@ -296,24 +294,22 @@ final class Shards {
         return node.is(NodeFlag.FAIL) || node.is(NodeFlag.PFAIL);
     }
 
-    /** The node that is asked for the slots of a primary: one of its replicas if it does not answer. */
+    /** The node that is asked for the slots of a primary. The first round asks the primary, and later rounds its replicas in turn. */
     private static NodeView serving(ClusterView now, NodeView primary, int round) {
-        boolean failed = hasFailed(primary);
-        if (round == 0 && !failed) {
+        if (round == 0 && !hasFailed(primary)) {
             return primary;
         }
-        List<NodeView> alive = now.replicasOf(primary.id()).stream()
-                .filter(replica -> !hasFailed(replica)).toList();
-        // a primary that is only slow, or has handed over slots, is asked again as well
-        int choice = failed ? round % Math.max(1, alive.size()) : round % (alive.size() + 1) - 1;
-        return alive.isEmpty() || choice < 0 ? primary : alive.get(choice);
+        // a primary that is only slow, or has handed over slots, has its turn again
+        List<NodeView> alive = Stream.concat(Stream.of(primary), now.replicasOf(primary.id()).stream())
+                .filter(node -> !hasFailed(node)).toList();
+        return alive.isEmpty() ? primary : alive.get(round % alive.size());
     }
 
     private @Nullable Part askMyself(byte[][] request, String statistics, SlotQuestion wanted, long endNanos) throws InterruptedException {
         CompletableFuture<Frame> answer = new CompletableFuture<>();
         local.search(InternalRequests.of(request), wanted, statistics, reply -> {
             try {
-                answer.complete(decoded(reply));
+                answer.complete(Frame.of(List.of(reply)));
             } catch (RuntimeException | Error fault) {
                 answer.completeExceptionally(fault);
             }
@@ -324,18 +320,6 @@ final class Shards {
             return null;
         } catch (ExecutionException fault) {
             throw new IllegalStateException(fault.getCause());
-        }
-    }
-
-    private static Frame decoded(ByteBuf reply) {
-        FrameDecoder decoder = new FrameDecoder();
-        try {
-            decoder.feed(reply);
-            return Objects.requireNonNull(decoder.next());
-        } catch (ProtocolException impossible) {
-            throw new IllegalStateException(impossible);
-        } finally {
-            reply.release();
         }
     }
 

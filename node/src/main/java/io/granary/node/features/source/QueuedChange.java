@@ -1,8 +1,6 @@
 package io.granary.node.features.source;
 
 import io.granary.resp.Frame;
-import io.granary.resp.FrameDecoder;
-import io.granary.resp.ProtocolException;
 import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
 import io.granary.sources.Row;
@@ -12,7 +10,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,14 +66,7 @@ record QueuedChange(long version, @Nullable Row row, boolean writable) {
 
     /** @throws IllegalStateException if a client has damaged the entry */
     static QueuedChange decode(byte[] entry) {
-        FrameDecoder decoder = new FrameDecoder();
-        decoder.feed(entry);
-        List<Frame> words;
-        try {
-            words = Objects.requireNonNull(decoder.next()).items();
-        } catch (ProtocolException damaged) {
-            throw new IllegalStateException(damaged);
-        }
+        List<Frame> words = Frame.of(entry).items();
         long version = Long.parseLong(words.getFirst().text());
         return switch (words.get(1).text()) {
             case DELETED -> new QueuedChange(version, null, true);

@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.commands.ValuePayload;
 import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.system.Clock;
 import io.granary.resp.Request;
@@ -22,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -213,7 +213,7 @@ final class KeyReturn {
                 return;
             }
             if (!isExpired(table.store(), record)) {
-                Request request = request(arena, arguments(table.store(), record, arena).toArray(MemorySegment[]::new));
+                Request request = InternalRequests.of(arena, arguments(table.store(), record, arena).toArray(MemorySegment[]::new));
                 bytes += request.size();
                 String refusal = commands.repeat(restore, request);
                 if (!count(refusal == null ? "" : refusal)) {
@@ -226,20 +226,6 @@ final class KeyReturn {
             }
             table.freeFirst();
         }
-    }
-
-    /** A request in memory of the arena. */
-    static Request request(Arena arena, MemorySegment... arguments) {
-        MemorySegment bytes = arena.allocate(Stream.of(arguments).mapToLong(MemorySegment::byteSize).sum());
-        Request request = new Request();
-        request.begin(bytes);
-        long at = 0;
-        for (MemorySegment argument : arguments) {
-            MemorySegment.copy(argument, 0, bytes, at, argument.byteSize());
-            request.add(Math.toIntExact(at), Math.toIntExact(argument.byteSize()));
-            at += argument.byteSize();
-        }
-        return request;
     }
 
     // ---- keys of slots that belong to another node now

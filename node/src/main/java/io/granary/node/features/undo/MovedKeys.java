@@ -5,11 +5,11 @@ import io.granary.gossip.NodeView;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
 import io.granary.resp.Frame;
+import io.granary.resp.RequestWriter;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -48,12 +48,11 @@ public final class MovedKeys implements AutoCloseable {
                 target.order(PATIENCE_MS, "SELECT", Integer.toString(database));
                 selected = database;
             }
+            RequestWriter<IOException> writer = new RequestWriter<>(bytes -> write(target, bytes));
             for (List<MemorySegment> request : requests) {
-                write(target, "*" + request.size() + "\r\n");
+                writer.begin(request.size());
                 for (MemorySegment argument : request) {
-                    write(target, "$" + argument.byteSize() + "\r\n");
-                    write(target, argument);
-                    write(target, "\r\n");
+                    writer.argument(argument);
                 }
             }
             flush(target);
@@ -83,10 +82,6 @@ public final class MovedKeys implements AutoCloseable {
         connection = target;
         connected = owner.id();
         return target;
-    }
-
-    private void write(NodeConnection target, String text) throws IOException {
-        write(target, MemorySegment.ofArray(text.getBytes(StandardCharsets.US_ASCII)));
     }
 
     private void write(NodeConnection target, MemorySegment bytes) throws IOException {

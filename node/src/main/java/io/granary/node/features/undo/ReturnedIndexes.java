@@ -1,6 +1,7 @@
 package io.granary.node.features.undo;
 
 import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.slots.command.Command;
 import io.granary.slots.hash.HashValue;
@@ -33,7 +34,7 @@ final class ReturnedIndexes {
         Command<NodeCall> command = add;
         MemorySegment key = store.memory().asSlice(store.keyOffset(record), store.keyLength(record));
         if (command != null && store.type(record) == ValueType.HASH.code && ReservedKeys.hasIndexes(key, 0, store.keyLength(record))) {
-            new HashValue(store, record, NO_HASH, store.newTrees()).forEach((field, value, _) -> commands.repeat(command, KeyReturn.request(
+            new HashValue(store, record, NO_HASH, store.newTrees()).forEach((field, value, _) -> commands.repeat(command, InternalRequests.of(
                     arena, MemorySegment.ofArray(HSETNX), key, MemorySegment.ofArray(field.toArray()), MemorySegment.ofArray(value.toArray()))));
         }
     }
