@@ -147,11 +147,8 @@ public final class Node implements Server {
                 storage.keyspace(), commands.table(), new CallSettingsSource(storage.memoryGuard(), condition, configuration),
                 base.clock(), condition, storage.pauseBarrier(), clients.busyScripts(), storage.propagation(), storage.memoryGuard(),
                 clients.registry().monitors(), parts.slowLog(), parts.observed(), parts.latency(), peers::view, base.faults(),
-                peers.cluster().endpoints(), optional.sourcedKeys(), configuration);
+                peers.cluster().endpoints(), optional.sourcedKeys(), optional.clusterIndexes(), configuration);
         made.forPrimary(peers.agreement().forPrimary());
-        if (optional.clusterIndexes() != null) {
-            made.clusterIndexes(optional.clusterIndexes());
-        }
         return made;
     }
 

@@ -69,15 +69,16 @@ public final class DispatchServices {
     private final Watches watches;
     private final Endpoints endpoints;
     private final @Nullable SourcedKeys sources;
+    private final @Nullable ClusterIndexes clusterIndexes;
     private volatile long slowNanos;
     private volatile WritesForPrimary forPrimary = (_, _, _) -> false;
-    private volatile @Nullable ClusterIndexes clusterIndexes;
 
     public DispatchServices(
             Keyspace keyspace, CommandTable<NodeCall> table, CallSettingsSource callSettings, Clock clock,
             NodeCondition condition, PauseBarrier pauseBarrier, BusyScripts busyScripts, UnitLog log,
             MemoryGuard memory, Monitors monitors, SlowLog slowLog, ObservedCalls observed, LatencyEvents latency,
-            Supplier<ClusterView> view, Faults faults, Endpoints endpoints, @Nullable SourcedKeys sources, Configuration configuration) {
+            Supplier<ClusterView> view, Faults faults, Endpoints endpoints, @Nullable SourcedKeys sources,
+            @Nullable ClusterIndexes clusterIndexes, Configuration configuration) {
         this.keyspace = keyspace;
         this.table = table;
         this.callSettings = callSettings;
@@ -87,6 +88,7 @@ public final class DispatchServices {
         this.gate = new ReplyGate(lease);
         this.replicaExpiries = new ReplicaExpiries(keyspace, condition);
         this.sources = sources;
+        this.clusterIndexes = clusterIndexes;
         this.busyScripts = busyScripts;
         this.watches = new Watches(keyspace, busyScripts);
         this.pauseBarrier = pauseBarrier;
@@ -128,11 +130,6 @@ public final class DispatchServices {
 
     WritesForPrimary forPrimary() {
         return forPrimary;
-    }
-
-    /** Sets what answers searches over all slots. */
-    public void clusterIndexes(ClusterIndexes answering) {
-        clusterIndexes = answering;
     }
 
     /** What answers a request if it concerns an index over all slots; otherwise null. */

@@ -128,7 +128,7 @@ final class LoopFixture implements AutoCloseable {
         services = new DispatchServices(
                 keyspace, table, new CallSettingsSource(guard, condition, configuration), clock, condition,
                 barrier, busyScripts, units, guard, registry.monitors(), new SlowLog(), new ObservedCalls(configuration),
-                new LatencyEvents(), view, faults, new Endpoints(configuration), null, configuration);
+                new LatencyEvents(), view, faults, new Endpoints(configuration), null, null, configuration);
         dispatchers = new Dispatchers(
                 services, new BlockedRequests(), new Scripting(configuration, busyScripts, Clock.SYSTEM, NodeLog.silent()).suspendable());
         lease = services.lease();

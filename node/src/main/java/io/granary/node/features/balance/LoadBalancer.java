@@ -43,6 +43,7 @@ public final class LoadBalancer implements NodeFeature {
     private static final int TURNS_FOR_A_MOVE = 10;
     /** A move gets at least this time, however short the period is. */
     private static final long MOVE_MS_LEAST = 30_000;
+    private static final String SUBJECT = "the balance of the load";
     private static final String CPU = "cpu-usec";
     private static final String MEMORY = "memory-bytes";
 
@@ -55,7 +56,8 @@ public final class LoadBalancer implements NodeFeature {
     private final LongSetting periodMs;
     private final AtomicBoolean running = new AtomicBoolean();
     private long latestMs;
-    private @Nullable Watch watch;
+    private @Nullable Watch current;
+    private volatile boolean stopped;
 
     /** What a node knows while the directive is on. One thread at a time uses it. */
     private static final class Watch {
@@ -69,7 +71,7 @@ public final class LoadBalancer implements NodeFeature {
         private boolean measures;
         private @Nullable Move ordered;
         private long orderedNanos;
-        private String obstacle = "";
+        private String loggedReason = "";
 
         Watch(ClusterView seen) {
             this.seen = seen;
@@ -91,7 +93,7 @@ public final class LoadBalancer implements NodeFeature {
 
     @Override
     public void schedule(Tasks tasks) {
-        tasks.every(hasShortPeriod() ? FAST_TICK_MS : TICK_MS, "the balance of the load", this::tick);
+        tasks.every(hasShortPeriod() ? FAST_TICK_MS : TICK_MS, SUBJECT, this::tick);
         tasks.urgentWhile(() -> slotsAnHour.value() > 0 && hasShortPeriod());
     }
 
@@ -100,61 +102,71 @@ public final class LoadBalancer implements NodeFeature {
         return periodMs.value() < TICK_MS;
     }
 
+    @Override
+    public void stop() {
+        stopped = true;
+    }
+
     /** Called regularly on an event loop, so the work is done on another thread. */
     void tick() {
         ClusterView now = view.get();
         if (slotsAnHour.value() == 0 || now == null) {
-            watch = running.get() ? watch : null;
+            current = running.get() ? current : null;
             return;
         }
         if (clock.unixMs() - latestMs >= periodMs.value() && running.compareAndSet(false, true)) {
             latestMs = clock.unixMs();
-            Watch its = watch == null ? new Watch(now) : watch;
-            watch = its;
-            Thread.ofVirtual().name("balance").start(() -> {
-                try {
-                    look(its, now);
-                } catch (IOException failure) {
-                    // the next turn asks again
-                    log.verbose("Balancing: the load cannot be measured: " + failure.getMessage());
-                    its.measures = false;
-                } catch (RuntimeException | Error fault) {
-                    its.measures = false;
-                    faults.report("the balance of the load", fault);
-                } finally {
-                    running.set(false);
-                }
-            });
+            Watch watch = current == null ? new Watch(now) : current;
+            current = watch;
+            Thread.ofVirtual().name("balance").start(() -> turn(watch, now));
         }
     }
 
-    private void look(Watch its, ClusterView now) throws IOException {
-        ClusterView before = its.seen;
-        its.seen = now;
-        its.balance.moved(clock.unixMs(), SlotSet.ALL.filter(slot -> hasMoved(before.owner(slot), now.owner(slot))));
+    /** After a failure, the next turn begins to measure anew. */
+    private void turn(Watch watch, ClusterView now) {
+        try {
+            balance(watch, now);
+        } catch (IOException failure) {
+            watch.measures = false;
+            log.verbose("Balancing: the load cannot be measured: " + failure.getMessage());
+        } catch (RuntimeException | Error fault) {
+            watch.measures = false;
+            // the event loops of a node that stops reject new connections
+            if (!stopped) {
+                faults.report(SUBJECT, fault);
+            }
+        } finally {
+            running.set(false);
+        }
+    }
+
+    private void balance(Watch watch, ClusterView now) throws IOException {
+        ClusterView before = watch.seen;
+        watch.seen = now;
+        watch.balance.moved(clock.unixMs(), SlotSet.ALL.filter(slot -> hasMoved(before.owner(slot), now.owner(slot))));
         List<NodeView> primaries = now.nodes().stream().filter(node -> node.isPrimary() && !now.ownedBy(node).isEmpty())
                 .sorted(Comparator.comparing(node -> node.id().hex())).toList();
         if (primaries.isEmpty() || primaries.getFirst() != now.myself()) {
-            its.measures = false;
+            watch.measures = false;
             return;
         }
-        String obstacle = obstacle(now);
-        if (!obstacle.equals(its.obstacle)) {
-            its.obstacle = obstacle;
-            log.notice(obstacle.isEmpty() ? "Balancing: slots may move again" : "Balancing: no slot moves, because " + obstacle);
+        String reason = reasonToWait(now);
+        if (!reason.equals(watch.loggedReason)) {
+            watch.loggedReason = reason;
+            log.notice(reason.isEmpty() ? "Balancing: slots may move again" : "Balancing: no slot moves, because " + reason);
         }
-        if (!obstacle.isEmpty()) {
-            its.measures = false;
+        if (!reason.isEmpty()) {
+            watch.measures = false;
             return;
         }
-        if (isOnItsWay(its, now)) {
+        if (isOnItsWay(watch, now)) {
             return;
         }
-        List<Primary> all = measure(its, now, primaries);
-        Optional<Move> next = its.balance.next(clock.unixMs(), all, its.bytes, (int) slotsAnHour.value());
+        List<Primary> all = measure(watch, now, primaries);
+        Optional<Move> next = watch.balance.next(clock.unixMs(), all, watch.bytes, (int) slotsAnHour.value());
         if (next.isPresent()) {
-            its.ordered = next.get();
-            its.orderedNanos = clock.nanos();
+            watch.ordered = next.get();
+            watch.orderedNanos = clock.nanos();
             order(next.get(), now);
         }
     }
@@ -165,7 +177,7 @@ public final class LoadBalancer implements NodeFeature {
     }
 
     /** Why no slot may move now; empty if slots may move. */
-    private static String obstacle(ClusterView now) {
+    private static String reasonToWait(ClusterView now) {
         for (NodeView node : now.nodes()) {
             if (node.is(NodeFlag.FAIL) || node.is(NodeFlag.PFAIL)) {
                 return node.address() + " is down";
@@ -178,55 +190,57 @@ public final class LoadBalancer implements NodeFeature {
     }
 
     /** Whether the slots of the latest move still belong to their former owner. */
-    private boolean isOnItsWay(Watch its, ClusterView now) {
-        Move ordered = its.ordered;
+    private boolean isOnItsWay(Watch watch, ClusterView now) {
+        Move ordered = watch.ordered;
         NodeView owner = ordered == null ? null : now.owner(ordered.slots().first());
-        long tookMs = TimeUnit.NANOSECONDS.toMillis(clock.nanos() - its.orderedNanos);
+        long tookMs = TimeUnit.NANOSECONDS.toMillis(clock.nanos() - watch.orderedNanos);
         boolean overdue = tookMs > Math.max(MOVE_MS_LEAST, TURNS_FOR_A_MOVE * periodMs.value());
         if (ordered == null || owner == null || !owner.id().hex().equals(ordered.source().id()) || overdue) {
-            its.ordered = null;
+            watch.ordered = null;
             return false;
         }
         return true;
     }
 
-    private List<Primary> measure(Watch its, ClusterView now, List<NodeView> primaries) throws IOException {
-        long[] before = its.micros.clone();
-        @Nullable NodeId[] countedBefore = its.counters.clone();
-        long seconds = clock.nanos() - its.measuredNanos;
-        its.measuredNanos = clock.nanos();
+    private List<Primary> measure(Watch watch, ClusterView now, List<NodeView> primaries) throws IOException {
+        long[] before = watch.micros.clone();
+        @Nullable NodeId[] countedBefore = watch.counters.clone();
+        long elapsedNanos = Math.max(1, clock.nanos() - watch.measuredNanos);
+        watch.measuredNanos = clock.nanos();
         List<Primary> all = new ArrayList<>();
         for (NodeView node : primaries) {
             SlotSet slots = now.ownedBy(node);
             try (NodeConnection connection = nodes.open(node)) {
                 read(connection.ask(RequestEncoder.encode("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", Integer.toString(Slot.COUNT - 1))),
-                        slots, its);
+                        slots, watch);
                 long limit = maxMemory(connection.ask(RequestEncoder.encode("CONFIG", "GET", "maxmemory")));
                 long[] used = new long[1];
                 slots.forEach(slot -> {
-                    used[0] += its.bytes[slot];
-                    its.counters[slot] = node.id();
+                    used[0] += watch.bytes[slot];
+                    watch.counters[slot] = node.id();
                 });
-                all.add(new Primary(node.id().hex(), node.address(), slots, limit == 0 ? Long.MAX_VALUE : (long) (limit * FULL) - used[0]));
+                long room = limit == 0 ? Long.MAX_VALUE : (long) (limit * FULL) - used[0];
+                all.add(new Primary(node.id().hex(), node.address(), slots, room));
             }
         }
-        if (its.measures) {
+        if (watch.measures) {
             double[] loads = new double[Slot.COUNT];
             for (int slot = 0; slot < Slot.COUNT; slot++) {
                 // a node that has restarted counts from 0
-                long micros = its.micros[slot] < before[slot] ? its.micros[slot] : its.micros[slot] - before[slot];
+                long micros = watch.micros[slot] < before[slot] ? watch.micros[slot] : watch.micros[slot] - before[slot];
                 // a replica that has taken over may have counted the reads of years
-                loads[slot] = Objects.equals(its.counters[slot], countedBefore[slot]) ? micros * 1e9 / Math.max(1, seconds) : LoadBalance.UNKNOWN;
+                boolean sameCounter = Objects.equals(watch.counters[slot], countedBefore[slot]);
+                loads[slot] = sameCounter ? micros * 1e9 / elapsedNanos : LoadBalance.UNKNOWN;
             }
-            its.balance.measured(loads);
+            watch.balance.measured(loads);
         } else {
-            its.balance.restart();
+            watch.balance.restart();
         }
-        its.measures = true;
+        watch.measures = true;
         return all;
     }
 
-    private static void read(Frame rows, SlotSet slots, Watch its) throws IOException {
+    private static void read(Frame rows, SlotSet slots, Watch watch) throws IOException {
         if (rows.isError()) {
             throw new IOException(rows.text());
         }
@@ -237,11 +251,10 @@ public final class LoadBalancer implements NodeFeature {
                 continue;
             }
             for (int i = 0; i + 1 < fields.size(); i += 2) {
-                long value = fields.get(i).text().equals(CPU) || fields.get(i).text().equals(MEMORY) ? Long.parseLong(fields.get(i + 1).text()) : 0;
-                if (fields.get(i).text().equals(CPU)) {
-                    its.micros[slot] = Math.max(0, value);
-                } else if (fields.get(i).text().equals(MEMORY)) {
-                    its.bytes[slot] = Math.max(0, value);
+                switch (fields.get(i).text()) {
+                    case CPU -> watch.micros[slot] = Math.max(0, Long.parseLong(fields.get(i + 1).text()));
+                    case MEMORY -> watch.bytes[slot] = Math.max(0, Long.parseLong(fields.get(i + 1).text()));
+                    default -> { }
                 }
             }
         }
@@ -252,7 +265,8 @@ public final class LoadBalancer implements NodeFeature {
     }
 
     private void order(Move move, ClusterView now) throws IOException {
-        log.notice("Balancing: moving slots " + move.slots() + " from " + move.source().name() + " to " + move.target().name() + ". " + move.reason());
+        log.notice("Balancing: moving slots " + move.slots() + " from " + move.source().name() + " to " + move.target().name() + ". "
+                + move.reason());
         for (NodeView node : now.nodes()) {
             if (node.id().hex().equals(move.source().id())) {
                 try (NodeConnection connection = nodes.open(node)) {

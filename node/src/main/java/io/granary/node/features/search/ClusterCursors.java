@@ -117,7 +117,7 @@ final class ClusterCursors {
         List<String> words = Catalog.decode(note);
         List<String> indexes = new ArrayList<>(definitions.readable(rights));
         indexes.retainAll(words.subList(1, words.size()));
-        replies.answer(session, Shards.NODE_PATIENCE_MS, (reply, _) -> {
+        replies.answer(session, Shards.NODE_TIMEOUT_MS, (reply, _) -> {
             CommandException[] refused = new CommandException[1];
             ByteBuf encoded = replies.write(writer -> {
                 writer.resp3(words.getFirst().equals(RESP3));

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterSearch implements ClusterIndexes {
 
-    private static final long PATIENCE_MS = 15_000;
+    private static final long TIMEOUT_MS_MAX = 15_000;
 
     /** The argument with the name of the index, or with an alias. */
     private static final Map<String, Integer> NAMES = Map.ofEntries(
@@ -129,7 +129,7 @@ final class ClusterSearch implements ClusterIndexes {
             case "ft.dictdump" -> dictionaries.dump(copy);
             default -> of(command.fullName(), definition(copy, command, rights), copy, arguments, rights);
         };
-        replies.answer(session, 2 * PATIENCE_MS, work);
+        replies.answer(session, 2 * TIMEOUT_MS_MAX, work);
     }
 
     private Definition definition(Request request, Command<?> command, KeyRights rights) {
@@ -216,17 +216,17 @@ final class ClusterSearch implements ClusterIndexes {
         Request request = InternalRequests.of(arguments);
         long begunMs = clock.unixMs();
         try {
-            return shards.ask(arguments, sums, patienceMs(request), memory);
+            return shards.ask(arguments, sums, timeoutMs(request), memory);
         } catch (CommandException failure) {
-            int timeoutMs = MergedSearch.timeoutMs(request);
-            throw timeoutMs > 0 && clock.unixMs() - begunMs >= timeoutMs ? new CommandException(SearchCall.TIMED_OUT) : failure;
+            int askedMs = MergedSearch.timeoutMs(request);
+            throw askedMs > 0 && clock.unixMs() - begunMs >= askedMs ? new CommandException(SearchCall.TIMED_OUT) : failure;
         }
     }
 
     /** How long a search may take: as TIMEOUT says, but not for ever. */
-    static long patienceMs(Request request) {
-        int timeoutMs = MergedSearch.timeoutMs(request);
-        return timeoutMs == 0 ? PATIENCE_MS : Math.min(timeoutMs, PATIENCE_MS);
+    static long timeoutMs(Request request) {
+        int askedMs = MergedSearch.timeoutMs(request);
+        return askedMs == 0 ? TIMEOUT_MS_MAX : Math.min(askedMs, TIMEOUT_MS_MAX);
     }
 
     /** Asks first for statistics if the reply depends on scores. So the number of shards does not change the order. */

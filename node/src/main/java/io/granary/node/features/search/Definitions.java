@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class Definitions {
 
     /** How long the reply waits for nodes that do not answer. */
-    private static final long PATIENCE_MS = 2000;
+    private static final long AGREEMENT_TIMEOUT_MS = 2000;
 
     private static final CommandException EXISTS = new CommandException("Index already exists");
 
@@ -85,7 +85,7 @@ final class Definitions {
             }
             requireUsable(definition);
             shared.put(definition.name(), definition.arguments());
-            shared.awaitOthers(PATIENCE_MS);
+            shared.awaitOthers(AGREEMENT_TIMEOUT_MS);
             if (!definition.arguments().equals(shared.present().indexes().get(definition.name()))) {
                 // another node has created it at the same time
                 throw EXISTS;
@@ -99,7 +99,7 @@ final class Definitions {
         String added = altered.fields().getLast().name();
         return (reply, _) -> {
             requireUsable(altered);
-            shared.changeIndex(definition.name(), PATIENCE_MS, arguments -> {
+            shared.changeIndex(definition.name(), AGREEMENT_TIMEOUT_MS, arguments -> {
                 Definition present = arguments.isEmpty() ? altered : Definition.parse(definition.name(), arguments);
                 return present.field(added) == null ? present.altered(Words.of(request, 2)).arguments() : arguments;
             });
@@ -121,14 +121,15 @@ final class Definitions {
     /** Removes an index with its aliases and synonyms. The keys stay. */
     void drop(Definition definition) throws InterruptedException {
         shared.put(definition.name(), null);
-        shared.awaitOthers(PATIENCE_MS);
+        shared.awaitOthers(AGREEMENT_TIMEOUT_MS);
     }
 
     LaterReplies.Work addSynonyms(Definition definition, Request request) {
         // refuses a mistake before anything else
         SynonymCommands.add(request, synonyms(definition));
         return (reply, _) -> {
-            shared.changeSynonyms(definition.name(), PATIENCE_MS, pairs -> SynonymCommands.add(request, new Synonyms(pairs)).pairs());
+            shared.changeSynonyms(
+                    definition.name(), AGREEMENT_TIMEOUT_MS, pairs -> SynonymCommands.add(request, new Synonyms(pairs)).pairs());
             reply.ok();
         };
     }
@@ -161,7 +162,7 @@ final class Definitions {
     }
 
     private void answer(ReplyWriter reply) throws InterruptedException {
-        shared.awaitOthers(PATIENCE_MS);
+        shared.awaitOthers(AGREEMENT_TIMEOUT_MS);
         reply.ok();
     }
 }

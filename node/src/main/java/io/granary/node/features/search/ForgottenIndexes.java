@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class ForgottenIndexes {
 
     private static final long PERIOD_MS = 1000;
-    private static final long PATIENCE_MS = 5000;
+    private static final long TIMEOUT_MS = 5000;
 
     private final Definitions definitions;
     private final Supplier<List<Definition>> temporary;
@@ -33,8 +33,8 @@ final class ForgottenIndexes {
     private final HeapShare share;
     private final Clock clock;
     private long nextMs;
-    private volatile boolean looks;
-    /** When an index can be forgotten at the earliest. Only the thread that looks uses this. */
+    private volatile boolean checking;
+    /** When an index can be forgotten at the earliest. Only the thread that checks uses this. */
     private final Map<Definition, Long> earliestMs = new HashMap<>();
 
     ForgottenIndexes(
@@ -48,29 +48,29 @@ final class ForgottenIndexes {
         this.clock = clock;
     }
 
-    /** Looks for indexes that were forgotten, on a thread of its own. */
+    /** Checks whether indexes were forgotten, on a thread of its own. */
     void tick() {
         ClusterView now = view.get();
-        if (looks || now == null || temporary.get().isEmpty() || clock.unixMs() < nextMs) {
+        if (checking || now == null || temporary.get().isEmpty() || clock.unixMs() < nextMs) {
             return;
         }
         nextMs = clock.unixMs() + PERIOD_MS;
         List<Definition> own = temporary.get().stream()
                 .filter(definition -> now.isMine(Slot.of(definition.name().getBytes(StandardCharsets.ISO_8859_1)))).toList();
         if (!own.isEmpty()) {
-            looks = true;
+            checking = true;
             Thread.ofVirtual().name("temporary-indexes").start(() -> {
                 try {
                     earliestMs.keySet().retainAll(own);
-                    own.forEach(this::look);
+                    own.forEach(this::check);
                 } finally {
-                    looks = false;
+                    checking = false;
                 }
             });
         }
     }
 
-    private void look(Definition definition) {
+    private void check(Definition definition) {
         String name = definition.name();
         if (clock.unixMs() < earliestMs.getOrDefault(definition, 0L)) {
             return;
@@ -95,6 +95,6 @@ final class ForgottenIndexes {
         for (int i = 0; i < words.length; i++) {
             request[i] = words[i].getBytes(StandardCharsets.ISO_8859_1);
         }
-        return shards.ask(request, ClusterStatistics.NONE, PATIENCE_MS, memory);
+        return shards.ask(request, ClusterStatistics.NONE, TIMEOUT_MS, memory);
     }
 }

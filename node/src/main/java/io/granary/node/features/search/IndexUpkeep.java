@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Brings search indexes up to date in short turns, so that the next search finds little to do. After a restart and on a replica, this makes
- * the indexes from the keys, so the first search after a failover does not have to. While clients send commands, it rests after each turn.
+ * the indexes from the keys, so the first search after a failover does not have to. While clients send commands, it pauses after each turn.
  *
  * <p>In the slots of a cluster, an index is made for its first search. From then on, it is kept up to date like the others.
  */
@@ -100,7 +100,7 @@ final class IndexUpkeep {
     /** Works on the indexes in the slots of a cluster. Returns whether there is more to do. */
     private boolean catchUpSlots(int database, long end) {
         boolean more = false;
-        for (int looked = 0; looked < keyspace.slots() && keyspace.events().areFollowed(); looked++) {
+        for (int visited = 0; visited < keyspace.slots() && keyspace.events().areFollowed(); visited++) {
             SlotStore store = keyspace.storeIfPresent(database, nextSlot);
             // read without the lock: the next turn sees a new index
             if (store != null && store.follower() != null) {

@@ -65,7 +65,7 @@ final class LocalSearches implements AutoCloseable {
     private static final int QUIET_TICKS_MAX = 10;
 
     /** The commands that do not wait for an index which still reads all keys, and how long they wait for a smaller part of this work. */
-    private static final Map<String, Long> IMPATIENT = Map.of("FT.INFO", 500L, "FT._LIST", 0L, "FT.EXPLAIN", 0L, "FT.EXPLAINCLI", 0L);
+    private static final Map<String, Long> CATCH_UP_MS_MAX = Map.of("FT.INFO", 500L, "FT._LIST", 0L, "FT.EXPLAIN", 0L, "FT.EXPLAINCLI", 0L);
 
     private static final String STILL_READS = "ERR a new index still reads the keys that were there before it. FT.INFO shows the progress";
     private static final String TOO_MANY = "ERR more than " + WAITING_MAX + " searches wait on a node";
@@ -183,15 +183,15 @@ final class LocalSearches implements AutoCloseable {
             return;
         }
         // the error has to arrive while the other node still waits for it
-        long patienceNanos = TimeUnit.MILLISECONDS.toNanos(ClusterSearch.patienceMs(request)) / 10 * 9;
-        searchLater(request, asked, statistics, clock.nanos() + patienceNanos, done);
+        long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(ClusterSearch.timeoutMs(request)) / 10 * 9;
+        searchLater(request, asked, statistics, clock.nanos() + timeoutNanos, done);
     }
 
     /** @param endNanos how long to wait for a new index */
     private void searchLater(Request request, SlotQuestion asked, String statistics, long endNanos, Consumer<ByteBuf> done) {
         try {
             thread.execute(() -> {
-                if (!IMPATIENT.containsKey(request.toText(0)) && stillReads()) {
+                if (!CATCH_UP_MS_MAX.containsKey(request.toText(0)) && stillReads()) {
                     // requests that do not wait for a new index have their turn in between
                     if (clock.nanos() - endNanos < 0) {
                         searchLater(request, asked, statistics, endNanos, done);
@@ -318,9 +318,9 @@ final class LocalSearches implements AutoCloseable {
         try {
             long nowMs = clock.unixMs();
             indexes.takeNotes(nowMs);
-            long patienceMs = IMPATIENT.getOrDefault(request.toText(0), Long.MAX_VALUE);
+            long catchUpMs = CATCH_UP_MS_MAX.getOrDefault(request.toText(0), Long.MAX_VALUE);
             boolean more = true;
-            while (more && clock.unixMs() - nowMs < patienceMs) {
+            while (more && clock.unixMs() - nowMs < catchUpMs) {
                 more = indexes.catchUp();
                 if (more && SearchCall.isOver(clock, stepsEndNanos)) {
                     throw SearchCall.LongerException.INSTANCE;
@@ -331,7 +331,7 @@ final class LocalSearches implements AutoCloseable {
                 reply.ok();
                 return;
             }
-            SearchCall call = new SearchCall(keyspace, reply, random, clock, nowMs + ClusterSearch.patienceMs(request), stepsEndNanos);
+            SearchCall call = new SearchCall(keyspace, reply, random, clock, nowMs + ClusterSearch.timeoutMs(request), stepsEndNanos);
             call.begin(request, 0, 0, nowMs);
             NodeSearch.run(call, indexes, served, statistics);
             if (reply.buffer().size() - mark > keyspace.heapShare().bytes() / REPLIES_IN_HEAP) {

@@ -35,10 +35,10 @@ import org.jspecify.annotations.Nullable;
 final class Shards {
 
     /** How long a single node may need for its answer. */
-    static final long NODE_PATIENCE_MS = 15_000;
+    static final long NODE_TIMEOUT_MS = 15_000;
 
     private static final long RETRY_MS = 20;
-    private static final long LOOK_MS = 50;
+    private static final long POLL_MS = 50;
     private static final int FRAME_BYTES = 40;
     /** The beginning of the error of a node whose version cannot search. */
     private static final String OLD = "ERR unknown subcommand";
@@ -80,8 +80,8 @@ final class Shards {
      * @param memory takes the heap for the parts
      * @throws CommandException if a node refuses the request, or if no node answers for some slot in time
      */
-    List<Frame> ask(byte[][] request, String statistics, long patienceMs, RowMemory memory) throws InterruptedException {
-        long endNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
+    List<Frame> ask(byte[][] request, String statistics, long timeoutMs, RowMemory memory) throws InterruptedException {
+        long endNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         List<Frame> found = new ArrayList<>();
         SlotSet missing = SlotSet.ALL;
         Map<String, SlotSet> migrating = new HashMap<>();
@@ -150,7 +150,7 @@ final class Shards {
         List<Asked> asked = new ArrayList<>();
         begin(node, request, note, new SlotQuestion(SlotSet.EMPTY, false), asked);
         try {
-            return asked.isEmpty() ? null : await(asked.getFirst(), clock.nanos() + TimeUnit.MILLISECONDS.toNanos(NODE_PATIENCE_MS));
+            return asked.isEmpty() ? null : await(asked.getFirst(), clock.nanos() + TimeUnit.MILLISECONDS.toNanos(NODE_TIMEOUT_MS));
         } finally {
             close(asked);
         }
@@ -166,12 +166,12 @@ final class Shards {
     }
 
     /** @param round if it is not the first one, replicas answer for primaries that have failed */
-    private List<Part> askOnce(byte[][] request, String statistics, SlotSet missing, int round, int patienceMs) throws InterruptedException {
+    private List<Part> askOnce(byte[][] request, String statistics, SlotSet missing, int round, int timeoutMs) throws InterruptedException {
         ClusterView now = view.get();
         if (now == null) {
             throw new CommandException(UNSERVED);
         }
-        long endNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
+        long endNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         List<Asked> asked = new ArrayList<>();
         List<Part> parts = new ArrayList<>();
         try {
@@ -272,7 +272,7 @@ final class Shards {
     private @Nullable Frame await(Asked asked, long endNanos) {
         try {
             while (clock.nanos() - endNanos < 0) {
-                Frame reply = asked.connection.poll(LOOK_MS);
+                Frame reply = asked.connection.poll(POLL_MS);
                 if (reply != null) {
                     asked.answered = true;
                     others.give(asked.node, asked.connection);

@@ -30,7 +30,7 @@ final class TemporaryIndexes {
         this.clock = clock;
     }
 
-    /** Looks for indexes that were forgotten. */
+    /** Deletes the indexes that were not used for too long. */
     void tick() {
         if (condition.loading() || condition.scriptsBusy() || !keyspace.events().areFollowed()) {
             return;
@@ -43,21 +43,21 @@ final class TemporaryIndexes {
                 SlotStore store = keyspace.storeIfPresent(database, slot);
                 // read without the lock: the next turn sees a new index
                 if (store != null && store.follower() instanceof Indexes indexes && indexes.haveTemporary()) {
-                    look(database, slot);
+                    dropForgotten(database, slot);
                 }
             }
         }
     }
 
-    private void look(int database, int slot) {
+    private void dropForgotten(int database, int slot) {
         commands.select(database);
-        boolean looked = commands.inSlot(slot, () -> {
+        boolean checked = commands.inSlot(slot, () -> {
             Indexes indexes = indexes(database, slot);
             if (indexes != null) {
                 indexes.forgotten().forEach(name -> commands.run(bytes("FT.DROPINDEX"), bytes(name), bytes("DD")));
             }
         });
-        if (!looked) {
+        if (!checked) {
             keepWaiting(database, slot);
         }
     }

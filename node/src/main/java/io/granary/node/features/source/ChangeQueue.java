@@ -75,7 +75,7 @@ final class ChangeQueue {
         size.set(counted);
     }
 
-    /** The slots that may have changes. The first one is the next behind {@code latest}, so that each gets its turn. */
+    /** The slots that may have changes. The first one is the next after {@code latest}, so that each gets its turn. */
     List<Integer> slots(int latest) {
         List<Integer> all = new ArrayList<>(slots.tailSet(latest, false));
         all.addAll(slots.headSet(latest, true));

@@ -227,7 +227,7 @@ final class ChangeWriter {
 
     /**
      * Finds the slots with changes, also those that this node has got from another one or from its files, and counts the changes.
-     * Returns false if it cannot look into some slots now, for example because writes are paused.
+     * Returns false if it cannot read some slots now, for example because writes are paused.
      */
     private boolean search(BackgroundCommands commands) {
         long[] count = {0};

@@ -104,7 +104,7 @@ final class ChangedKeys {
         return check.writesThrough;
     }
 
-    /** Looks at the keys that one command changes. */
+    /** Checks the keys that one command changes. */
     private final class Check implements KeyVisitor {
 
         private final @Nullable ClientSession session;

@@ -84,7 +84,7 @@ final class KeyLoad {
         wake();
     }
 
-    /** Lets the waiting clients look again whether this node still serves them. */
+    /** Lets the waiting clients check again whether this node still serves them. */
     void wake() {
         List<Suspension> woken;
         synchronized (this) {

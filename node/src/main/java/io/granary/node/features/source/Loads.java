@@ -66,7 +66,7 @@ final class Loads {
         }
     }
 
-    /** Lets all waiting clients look again whether this node still serves them. */
+    /** Lets all waiting clients check again whether this node still serves them. */
     void wakeAll() {
         running.values().forEach(KeyLoad::wake);
     }

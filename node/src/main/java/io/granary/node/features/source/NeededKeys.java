@@ -102,7 +102,7 @@ final class NeededKeys {
         return expired ? SlotStore.NONE : record;
     }
 
-    /** Looks at the keys of one command of a client. */
+    /** Checks the keys of one command of a client. */
     private final class Search implements KeyVisitor {
 
         private final ClientSession session;
@@ -217,7 +217,7 @@ final class NeededKeys {
                 load = loads.begin(source, found.key(), store.slot());
             }
             if (load == null && waits) {
-                // the client looks again when the first of its keys is there
+                // the client checks again when the first of its keys is there
                 return;
             }
             if (load == null || hasTooManyClients(source)) {

@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
  * the clocks of the nodes do not matter. The lower bits are the time in units of 16 microseconds, and at least one more than in the
  * change before.
  *
- * <p>After a restart, the clock may be behind the earlier changes. So snapshots contain the latest number, and the log contains the
- * numbers of the changes since then. A node that loads or repeats them goes on from the highest one.
+ * <p>After a restart, the clock may show a time before the earlier changes. So snapshots contain the latest number, and the log
+ * contains the numbers of the changes since then. A node that loads or repeats them goes on from the highest one.
  */
 final class Versions {
 

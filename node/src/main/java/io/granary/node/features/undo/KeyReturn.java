@@ -34,7 +34,7 @@ final class KeyReturn {
     private static final int KEYS_UNDER_ONE_LOCK = 50;
     private static final long BYTES_UNDER_ONE_LOCK = 64 << 10;
     /** How long this node or another owner may refuse writes, for example during a failover, before the undo gives up. */
-    private static final long PATIENCE_NANOS = 5_000_000_000L;
+    private static final long TIMEOUT_NANOS = 5_000_000_000L;
     private static final long RETRY_NANOS = 10_000_000;
     /** How long a snapshot for a replica may delay the undo of its keys. */
     private static final int SNAPSHOT_TRIES = 6000;
@@ -144,7 +144,7 @@ final class KeyReturn {
     private void awaitSafe(BackgroundCommands commands) {
         long begunNanos = clock.nanos();
         while (!commands.makeSafe()) {
-            if (clock.nanos() - begunNanos > PATIENCE_NANOS) {
+            if (clock.nanos() - begunNanos > TIMEOUT_NANOS) {
                 stop("the last keys are not in the append-only file, or not at enough replicas");
                 return;
             }
@@ -170,7 +170,7 @@ final class KeyReturn {
             String refusal = owner == null ? write(table, commands) : send(table, owner, moved);
             if (refusal.isEmpty()) {
                 progressNanos = clock.nanos();
-            } else if (clock.nanos() - progressNanos > PATIENCE_NANOS) {
+            } else if (clock.nanos() - progressNanos > TIMEOUT_NANOS) {
                 elsewhere += away ? table.size() : 0;
                 stop(refusal);
             } else {

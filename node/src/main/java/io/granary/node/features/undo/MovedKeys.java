@@ -19,7 +19,7 @@ public final class MovedKeys implements AutoCloseable {
 
     static final int REQUESTS_MAX = 50;
 
-    private static final int PATIENCE_MS = 5000;
+    private static final int TIMEOUT_MS = 5000;
     private static final int CHUNK_BYTES = 64 << 10;
     private static final int NO_DATABASE = -1;
 
@@ -45,7 +45,7 @@ public final class MovedKeys implements AutoCloseable {
         NodeConnection target = connection(owner);
         try {
             if (selected != database) {
-                target.order(PATIENCE_MS, "SELECT", Integer.toString(database));
+                target.order(TIMEOUT_MS, "SELECT", Integer.toString(database));
                 selected = database;
             }
             RequestWriter<IOException> writer = new RequestWriter<>(bytes -> write(target, bytes));
@@ -58,7 +58,7 @@ public final class MovedKeys implements AutoCloseable {
             flush(target);
             List<String> errors = new ArrayList<>();
             for (int i = 0; i < requests.size(); i++) {
-                Frame reply = target.poll(PATIENCE_MS);
+                Frame reply = target.poll(TIMEOUT_MS);
                 if (reply == null) {
                     throw new IOException("no reply in time");
                 }
@@ -97,7 +97,7 @@ public final class MovedKeys implements AutoCloseable {
     }
 
     private void flush(NodeConnection target) throws IOException {
-        target.send(Unpooled.copiedBuffer(chunk, 0, filled), PATIENCE_MS);
+        target.send(Unpooled.copiedBuffer(chunk, 0, filled), TIMEOUT_MS);
         filled = 0;
     }
 

@@ -34,8 +34,10 @@ final class ReturnedIndexes {
         Command<NodeCall> command = add;
         MemorySegment key = store.memory().asSlice(store.keyOffset(record), store.keyLength(record));
         if (command != null && store.type(record) == ValueType.HASH.code && ReservedKeys.hasIndexes(key, 0, store.keyLength(record))) {
-            new HashValue(store, record, NO_HASH, store.newTrees()).forEach((field, value, _) -> commands.repeat(command, InternalRequests.of(
-                    arena, MemorySegment.ofArray(HSETNX), key, MemorySegment.ofArray(field.toArray()), MemorySegment.ofArray(value.toArray()))));
+            new HashValue(store, record, NO_HASH, store.newTrees())
+                    .forEach((field, value, _) -> commands.repeat(command, InternalRequests.of(
+                            arena, MemorySegment.ofArray(HSETNX), key, MemorySegment.ofArray(field.toArray()),
+                            MemorySegment.ofArray(value.toArray()))));
         }
     }
 }

@@ -5,8 +5,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
+import io.granary.node.config.Configuration;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.fault.Faults;
+import io.granary.node.log.NodeLog;
+import io.granary.node.network.NodeConnector;
+import io.granary.node.network.PeerNetwork;
+import io.granary.node.process.Shutdown;
+import io.granary.node.system.Clock;
+import io.granary.node.tls.NodeTls;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
@@ -125,6 +133,25 @@ class LoadBalancerTest {
             assertThat(before - owned(cluster, 0).size()).isLessThanOrEqualTo(2000);
             set(cluster, "0");
             assertThat(exports(cluster)).isPositive();
+        }
+    }
+
+    @Test
+    void aBugIsReportedAndTheNextTurnStillComes() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 0)) {
+            Configuration configuration = Configuration.of("--cluster-balance-slots-per-hour", "1", "--cluster-balance-period", "200");
+            Faults faults = new Faults(NodeLog.silent(), Clock.SYSTEM, new Shutdown(), () -> { });
+            NodeConnector withBug = new NodeConnector(
+                    () -> {
+                        throw new IllegalStateException("a bug");
+                    },
+                    null, PeerNetwork.DIRECT, new NodeTls(configuration, Clock.SYSTEM, NodeLog.silent()), configuration);
+            LoadBalancer balancer = new LoadBalancer(cluster.node(0)::view, withBug, Clock.SYSTEM, NodeLog.silent(), faults, configuration);
+
+            await().atMost(PATIENCE).until(() -> {
+                balancer.tick();
+                return faults.count() >= 2;
+            });
         }
     }
 
