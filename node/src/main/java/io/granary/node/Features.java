@@ -60,7 +60,7 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
                 session -> node.loops().dispatcher(session.channel().eventLoop()).announceChanges());
         return new FollowingFeature(base.clustered(), following, followed, new LinkServices(
                 peers.cluster()::view, node::table, node::background, copies.replicas().acknowledgements(), peers.nodes(), node::allocator,
-                base.configuration(), base.clock(), base.faults(), base.log()));
+                base.configuration(), base.clock(), base.faults(), base.log()), base.surroundings().disk());
     }
 
     /** What applies the changes of another server that come over a connection. */

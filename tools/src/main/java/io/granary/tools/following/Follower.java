@@ -56,9 +56,9 @@ public final class Follower implements AutoCloseable {
     /**
      * Lets the cluster begin to copy and follow the source. Fails if it has keys.
      *
-     * @param patient waits until all nodes refuse writes of clients
+     * @param longTimeout waits until all nodes refuse writes of clients
      */
-    public void start(Order order, Access patient) throws IOException {
+    public void start(Order order, Access longTimeout) throws IOException {
         List<Object> request = new ArrayList<>(List.of("CLUSTER", "FOLLOW", "START", order.source().host(), order.source().port()));
         if (order.tls()) {
             request.add("TLS");
@@ -76,7 +76,7 @@ public final class Follower implements AutoCloseable {
                 request.add("command:" + name);
             }
         }
-        try (Links links = new Links(patient)) {
+        try (Links links = new Links(longTimeout)) {
             links.call(nodes.getFirst(), request.toArray());
         }
         Deadline deadline = Deadline.inSeconds(FAILOVER_SECONDS);
@@ -112,7 +112,9 @@ public final class Follower implements AutoCloseable {
         return ask("REACHED", link, offset).equals("1");
     }
 
-    /** Sends a question to the nodes in turn until one answers. After a failover, a node may need some seconds until it knows the answer. */
+    /**
+     * Sends a question to the nodes in turn until one answers. After a failover, a node may need some seconds until it knows the answer.
+     */
     private String ask(Object... words) throws IOException {
         List<Object> request = new ArrayList<>(List.of("CLUSTER", "FOLLOW"));
         request.addAll(List.of(words));
@@ -138,11 +140,11 @@ public final class Follower implements AutoCloseable {
      * Lets the cluster take over from its source. The nodes do it alone: if this program ends, or the node that it has asked, the nodes
      * complete the take-over or undo it.
      *
-     * @param patient waits until the cluster has the last change
+     * @param longTimeout waits until the cluster has the last change
      * @return what the node tells; empty if it has failed, and another one has completed the take-over
      */
-    public JsonNode takeOver(Access patient) throws IOException {
-        try (Links links = new Links(patient)) {
+    public JsonNode takeOver(Access longTimeout) throws IOException {
+        try (Links links = new Links(longTimeout)) {
             return new ObjectMapper().readTree(links.call(nodes.getFirst(), "CLUSTER", "FOLLOW", "TAKEOVER").text());
         } catch (ErrorReply refusal) {
             throw refusal;

@@ -3,9 +3,9 @@ package io.granary.tools.following;
 import java.util.Locale;
 
 /**
- * Something that the source uses and Granary does not have.
+ * Something that the upstream uses and Granary does not have.
  *
- * @param name as TYPE or INFO commandstats of the source shows it; {@code ts.*} stands for all commands that begin with {@code ts.}
+ * @param name as TYPE or INFO commandstats of the upstream shows it; {@code ts.*} stands for all commands that begin with {@code ts.}
  * @param uses how many of the examined keys have the type, or how often clients have called the command
  * @param blocks whether the copy or a later change would need it, so that the cluster cannot follow
  */

@@ -14,8 +14,8 @@ import io.granary.tools.cluster.Survey;
 import io.granary.tools.following.FollowState;
 import io.granary.tools.following.Follower;
 import io.granary.tools.following.Lack;
-import io.granary.tools.following.Source;
-import io.granary.tools.following.SourceCheck;
+import io.granary.tools.following.Upstream;
+import io.granary.tools.following.UpstreamCheck;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -33,8 +33,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Copies a running server or cluster into a cluster, which then follows all changes.",
             "Your applications go on meanwhile. `granary take-over` then moves them to the cluster without downtime. "
-                    + "The command first checks whether the old server uses something that Granary does not have, and never changes its data. "
-                    + "The nodes go on with the copy if you end the command."})
+                    + "The command first checks whether the old server uses something that Granary does not have, and never changes "
+                    + "its data. The nodes go on with the copy if you end the command."})
 final class FollowCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "OLD [NEW]",
@@ -46,11 +46,13 @@ final class FollowCommand implements Callable<Integer> {
     private SourceLogin login = new SourceLogin();
 
     @Option(names = "--standalone-server", paramLabel = "N",
-            description = "copy into the Nth standalone server of the cluster, which has 16 databases; 1 is that of the first standalone-port")
+            description = "copy into the Nth standalone server of the cluster, which has 16 databases; 1 is that of the first "
+                    + "standalone-port")
     private int standaloneServer;
 
     @Option(names = "--leave-out", paramLabel = "NAME", split = ",",
-            description = "leave out keys of this type, or changes by this command, which Granary does not have. The check shows the names")
+            description = "leave out keys of this type, or changes by this command, which Granary does not have. "
+                    + "The check shows the names")
     private List<String> leaveOut = List.of();
 
     @Option(names = "--dry-run", description = "only check the old server")
@@ -80,7 +82,8 @@ final class FollowCommand implements Callable<Integer> {
             return ExitCode.FAILED;
         }
         if (!dryRun) {
-            follow(new Follower.Order(old.address(), tls != null, access.user(), access.password(), standaloneServer, leaveOut), survey, facts);
+            follow(new Follower.Order(old.address(), tls != null, access.user(), access.password(), standaloneServer, leaveOut), survey,
+                    facts);
         }
         options.screen().print(facts);
         return ExitCode.OK;
@@ -100,8 +103,8 @@ final class FollowCommand implements Callable<Integer> {
 
     /** Says what Granary lacks. Returns whether the cluster can follow the source. */
     private boolean check(Address old, Access access, Survey survey, Map<String, Object> facts) throws IOException {
-        try (Source source = Source.open(old, access); Connection target = target(survey)) {
-            SourceCheck check = new SourceCheck(source, target);
+        try (Upstream upstream = Upstream.open(old, access); Connection target = target(survey)) {
+            UpstreamCheck check = new UpstreamCheck(upstream, target);
             check.requireReplication();
             check.requireDatabases();
             check.advice().forEach(options.screen()::warn);
@@ -143,7 +146,8 @@ final class FollowCommand implements Callable<Integer> {
             screen.warn(old + " uses what Granary does not have:");
             for (Lack lack : present) {
                 screen.warn("  " + lack.kind().text() + " " + lack.name() + ": " + (lack.kind() == Lack.Kind.TYPE
-                        ? Table.counted(lack.uses(), "key", "keys") + " among some random ones" : Table.counted(lack.uses(), "call", "calls"))
+                        ? Table.counted(lack.uses(), "key", "keys") + " among some random ones"
+                        : Table.counted(lack.uses(), "call", "calls"))
                         + (lack.blocks() ? "" : ", which changed nothing"));
             }
         }
@@ -179,7 +183,8 @@ final class FollowCommand implements Callable<Integer> {
         try (Follower follower = new Follower(survey, options.access())) {
             FollowState present = follower.state();
             if (present.isActive()) {
-                throw new IOException("the cluster follows " + present.source() + " already. To see how far it is: " + Suggestion.of("following", node)
+                throw new IOException("the cluster follows " + present.source() + " already. To see how far it is: "
+                        + Suggestion.of("following", node)
                         + "; to end this: " + Suggestion.of("following", node, "--stop"));
             }
             follower.start(order, options.patientAccess());

@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 public final class FollowCommands {
 
     private static final int PORT_MAX = 65535;
-    private static final CommandException NOTHING = Errors.err("This cluster follows no server");
 
     private final boolean clustered;
     private final Following following;
@@ -92,7 +91,7 @@ public final class FollowCommands {
     private @Nullable String end(Phase phase) {
         FollowPlan plan = following.plan();
         if (plan == null) {
-            throw NOTHING;
+            throw FollowedCommand.NO_PLAN;
         }
         if (!plan.hasEnded()) {
             following.agree(plan.in(phase));
@@ -103,7 +102,7 @@ public final class FollowCommands {
     private @Nullable String discard() {
         FollowPlan plan = following.plan();
         if (plan == null || plan.hasEnded()) {
-            throw NOTHING;
+            throw FollowedCommand.NO_PLAN;
         }
         return plans.discard(plan);
     }
@@ -136,7 +135,8 @@ public final class FollowCommands {
                 at = option(at);
             }
             return new FollowPlan(
-                    Phase.PREPARING, host, port, tls, username, password, standaloneServer, leaveOut, FollowPlan.termAt(call.nowMs()));
+                    Phase.PREPARING, host, port, tls, username, password, standaloneServer, leaveOut,
+                    FollowPlan.copyNumberAt(call.nowMs()));
         }
 
         private int option(int at) {

@@ -8,28 +8,28 @@ import org.jspecify.annotations.Nullable;
  * Which server the cluster follows, as its nodes have agreed.
  *
  * @param phase whether the plan is in force
- * @param host the source, or one node of the cluster that is the source
+ * @param host the upstream, or one node of the cluster that is the upstream
  * @param port its port for clients
- * @param tls whether the source is reached with TLS
- * @param username the login at the source; empty for the default user
+ * @param tls whether the upstream is reached with TLS
+ * @param username the login at the upstream; empty for the default user
  * @param password empty for none
  * @param standaloneServer the standalone server inside the cluster that gets the copy; -1 for the databases of the cluster
  * @param leaveOut what is not copied, such as {@code type:TSDB-TYPE} or {@code command:ts.*}
- * @param firstTerm the number of the first copy. A copy that has to begin again has the next number. Later plans have higher numbers
+ * @param firstCopyNumber the number of the first copy. A copy that has to begin again has the next number. Later plans have higher numbers
  */
 public record FollowPlan(
         Phase phase, String host, int port, boolean tls, String username, String password, int standaloneServer, List<String> leaveOut,
-        long firstTerm) {
+        long firstCopyNumber) {
 
     /** The numbers of copies that begin in the same millisecond differ in these bits. */
-    public static final int TERM_BITS = 12;
+    public static final int RUNNER_BITS = 12;
 
     private static final int WORDS_BEFORE_LEAVE_OUT = 8;
 
     public enum Phase {
         /** The nodes refuse the writes of clients already. */
         PREPARING,
-        /** The nodes repeat the changes of the source. */
+        /** The nodes repeat the changes of the upstream. */
         FOLLOWING,
         /** The nodes delete the copy, and still refuse the writes of clients. */
         DISCARDING,
@@ -44,11 +44,11 @@ public record FollowPlan(
     }
 
     /** The first number of copies that begin at a time. */
-    public static long termAt(long unixMs) {
-        return unixMs << TERM_BITS;
+    public static long copyNumberAt(long unixMs) {
+        return unixMs << RUNNER_BITS;
     }
 
-    /** Whether the nodes repeat the changes of the source. */
+    /** Whether the nodes repeat the changes of the upstream. */
     public boolean isInForce() {
         return phase == Phase.FOLLOWING;
     }
@@ -60,14 +60,14 @@ public record FollowPlan(
 
     FollowPlan in(Phase next) {
         boolean ends = next == Phase.ENDED || next == Phase.STOPPED;
-        return new FollowPlan(next, host, port, tls, username, ends ? "" : password, standaloneServer, leaveOut, firstTerm);
+        return new FollowPlan(next, host, port, tls, username, ends ? "" : password, standaloneServer, leaveOut, firstCopyNumber);
     }
 
     /** The plan as the shared document has it. */
     List<String> words() {
         List<String> words = new ArrayList<>(List.of(
                 phase.name(), host, Integer.toString(port), Boolean.toString(tls), username, password,
-                Integer.toString(standaloneServer), Long.toString(firstTerm)));
+                Integer.toString(standaloneServer), Long.toString(firstCopyNumber)));
         words.addAll(leaveOut);
         return words;
     }

@@ -12,6 +12,7 @@ import io.granary.node.network.PrimaryConnector;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Arguments;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.ReservedKeys;
@@ -27,33 +28,27 @@ import java.util.function.Supplier;
  * CLUSTER FOLLOWED: how the runner that reads the log of a followed server brings its changes to the owner of a slot.
  *
  * <pre>
- * CLUSTER FOLLOWED CHECK server [term]       whether this node can follow, and knows the plan with this first term. The server is the
- *                                            standalone one, or -1
- * CLUSTER FOLLOWED BEGIN link term           +OK. From then on the connection carries only what follows
+ * CLUSTER FOLLOWED CHECK server [copy]       whether this node can follow, and knows the plan with this first copy. The server is
+ *                                            the standalone one, or -1
+ * CLUSTER FOLLOWED BEGIN link copy           +OK. From then on the connection carries only what follows
  *
- * SELECT number                              the database of the next steps, as the source numbers them
- * CLUSTER FOLLOWED CLEAR slot term           deletes the keys of a slot, unless this copy has done so before
- * CLUSTER FOLLOWED STEP slot term previous position
+ * SELECT number                              the database of the next steps, as the upstream numbers them
+ * CLUSTER FOLLOWED CLEAR slot copy           deletes the keys of a slot, unless this copy has done so before
+ * CLUSTER FOLLOWED STEP slot copy previous position
  * one request, or MULTI ... EXEC             the changes of the step
  * CLUSTER FOLLOWED READ slot
  * one request                                only reads keys of the slot. The answer is its reply
  * </pre>
  *
- * The <i>term</i> is the number of the copy of this slot, and the <i>position</i> says where in the copy a step stands: it only grows. {@code previous} is
- * the position of the step before in the same slot, 0 for the first one. The owner answers with {@code :n}, the number of steps and CLEARs
- * that it and its replicas have done. At the first problem it answers with an error, and takes nothing more:
- *
- * <pre>
- * -GAP slot position      a step before this one is missing; -1: the slot was not cleared in this copy
- * -TERM slot term         a later copy has begun
- * -LOST slot reason       a step was done in part: a new copy has to begin
- * -REFUSED slot error     a command of the step fails with this error, and would do so again
- * -MOVED slot address     another node owns the slot
- * -TRYAGAIN reason        soon
- * -ENDED reason           the plan has ended
- * </pre>
+ * {@code copy} is the number of the copy of this slot. The <i>position</i> says where in the copy a step stands: it only grows.
+ * {@code previous} is the position of the step before in the same slot, 0 for the first one. The owner answers with {@code :n}, the number
+ * of steps and CLEARs that it and its replicas have done. At the first problem it answers with a {@link StepRefusal}, and takes nothing
+ * more.
  */
 public final class FollowedCommand {
+
+    /** The error of a node at which no plan is in force. */
+    public static final CommandException NO_PLAN = Errors.err("This cluster follows no server");
 
     private final Following following;
     private final Keyspace keyspace;
@@ -100,7 +95,7 @@ public final class FollowedCommand {
             throw Errors.SYNTAX;
         }
         FollowPlan plan = following.plan();
-        if (call.argc() == 5 && (plan == null || plan.firstTerm() != Arguments.integer(call.request(), 4))) {
+        if (call.argc() == 5 && (plan == null || plan.firstCopyNumber() != Arguments.integer(call.request(), 4))) {
             throw PlanChanges.UNKNOWN;
         }
         if (hasKeys(firstDatabase(server))) {
@@ -144,10 +139,10 @@ public final class FollowedCommand {
     private void begin(NodeCall call) {
         FollowPlan plan = following.inForce();
         if (plan == null) {
-            throw Errors.err("This cluster follows no server");
+            throw NO_PLAN;
         }
-        long term = Arguments.integer(call.request(), 4);
-        if (term < plan.firstTerm()) {
+        long copyNumber = Arguments.integer(call.request(), 4);
+        if (copyNumber < plan.firstCopyNumber()) {
             throw Errors.err("The copy belongs to an earlier plan");
         }
         ClientSession session = call.session();

@@ -83,12 +83,12 @@ public final class Following implements AutoCloseable {
             keyspace.unlockAll();
         }
         if (latest != null) {
-            String source = latest.host() + ":" + latest.port();
+            String upstream = latest.host() + ":" + latest.port();
             log.notice(switch (latest.phase()) {
-                case PREPARING -> "Preparing to follow " + source + ": clients may not write here from now on";
-                case FOLLOWING -> "Following " + source;
-                case DISCARDING -> "No longer following " + source + ": its keys are deleted";
-                case ENDED, STOPPED -> "No longer following " + source + ": clients may write here";
+                case PREPARING -> "Preparing to follow " + upstream + ": clients may not write here from now on";
+                case FOLLOWING -> "Following " + upstream;
+                case DISCARDING -> "No longer following " + upstream + ": its keys are deleted";
+                case ENDED, STOPPED -> "No longer following " + upstream + ": clients may write here";
             });
             upkeep.planned();
             listener.accept(latest);

@@ -13,13 +13,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes how far a slot has followed the source: the reserved key {@code __granary:following:{tag}} with the number of the copy and
- * the position of the last step. It lies in the first database of the target, beside the data. For one thread.
+ * Reads and writes how far a slot has followed the upstream: the reserved key {@code __granary:following:{tag}} with the number of the copy
+ * and the position of the last step. It lies in the first database of the target, beside the data. For one thread.
  */
 final class Marker {
 
     /** The slot is being emptied for the copy. */
-    static final long CLEARING = -1;
+    static final long CLEARING = StepRefusal.Gap.NOT_CLEARED;
 
     private static final int BYTES_MAX = 128;
     private static final String SET = "SET";
@@ -28,7 +28,7 @@ final class Marker {
     private final int database;
     private final MemorySegment text = Arena.ofAuto().allocate(BYTES_MAX);
     private final Request request = new Request();
-    private long term;
+    private long copyNumber;
     private long position;
 
     /** @param database where the markers are, whatever a step has selected */
@@ -38,8 +38,8 @@ final class Marker {
     }
 
     /** The number of the copy; 0 if the slot has no marker. */
-    long term() {
-        return term;
+    long copyNumber() {
+        return copyNumber;
     }
 
     /** The position of the last step; {@link #CLEARING} if the slot was not emptied for the copy yet. */
@@ -49,14 +49,14 @@ final class Marker {
 
     /** Reads the marker of a slot. Its lock is held. */
     void read(SlotStore store) {
-        term = 0;
+        copyNumber = 0;
         position = CLEARING;
         long record = store.find(ReservedNames.marker(store.slot()));
         if (record != SlotStore.NONE) {
             byte[] value = store.memory().asSlice(store.valueOffset(record), store.valueLength(record)).toArray(ValueLayout.JAVA_BYTE);
             String words = new String(value, StandardCharsets.US_ASCII);
             int space = words.indexOf(' ');
-            term = Long.parseLong(words, 0, space, 10);
+            copyNumber = Long.parseLong(words, 0, space, 10);
             position = Long.parseLong(words, space + 1, words.length(), 10);
         }
     }
@@ -65,11 +65,11 @@ final class Marker {
      * Writes the marker of the locked slot, as part of the present unit. Returns null, or an error if there is no memory for it. Then the
      * marker has to be {@linkplain #remove removed}.
      */
-    @Nullable String write(BackgroundCommands commands, int slot, long newTerm, long newPosition) {
+    @Nullable String write(BackgroundCommands commands, int slot, long newCopyNumber, long newPosition) {
         request.begin(text);
         int at = add(0, SET.getBytes(StandardCharsets.US_ASCII));
         at = add(at, ReservedNames.marker(slot));
-        add(at, (newTerm + " " + newPosition).getBytes(StandardCharsets.US_ASCII));
+        add(at, (newCopyNumber + " " + newPosition).getBytes(StandardCharsets.US_ASCII));
         int selected = commands.database();
         commands.select(database);
         String error = commands.repeat(set, request);

@@ -17,15 +17,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the markers on this node when the plan has ended and all nodes know this. Before that, another node may have to go on, and needs them:
- * without them it would begin a new copy. The upkeep has a thread of its own as long as there is something to do.
+ * Deletes the markers on this node when the plan has ended and all nodes know this. Before that, another node may have to go on, and needs
+ * them: without them it would begin a new copy. The upkeep has a thread of its own as long as there is something to do.
  */
 public final class MarkerUpkeep implements AutoCloseable {
 
     private static final long PERIOD_MS = 500;
     /** Markers may still come with slots from a node that has not deleted them. */
     private static final int QUIET_PASSES = 20;
-    private static final int LOOKED_AT_ONCE = 1000;
+    private static final int SCANNED_AT_ONCE = 1000;
     private static final int CLUSTER = -1;
 
     private final Keyspace keyspace;
@@ -36,7 +36,7 @@ public final class MarkerUpkeep implements AutoCloseable {
     private @Nullable Thread thread;
     private boolean closed;
     /** The plan that the present pass has found. Only for the thread. */
-    private @Nullable FollowPlan looked;
+    private @Nullable FollowPlan sweptPlan;
 
     /** @param known whether all nodes that can be reached know the plan */
     MarkerUpkeep(Keyspace keyspace, Supplier<@Nullable FollowPlan> plan, BooleanSupplier known, Faults faults) {
@@ -68,7 +68,7 @@ public final class MarkerUpkeep implements AutoCloseable {
             while (quiet < QUIET_PASSES || !ends()) {
                 FollowPlan present = plan.get();
                 try {
-                    quiet = present == null || look(present, deletions) ? 0 : quiet + 1;
+                    quiet = present == null || sweep(present, deletions) ? 0 : quiet + 1;
                 } catch (HeldLongException _) {
                     // a script is busy; the next pass goes on
                 }
@@ -98,15 +98,15 @@ public final class MarkerUpkeep implements AutoCloseable {
 
     /** Whether the pass still knows the plan. The lock of a slot is held, so the answer stays valid: a later plan may need the keys. */
     private boolean isPresent() {
-        return plan.get() == looked;
+        return plan.get() == sweptPlan;
     }
 
     /**
-     * Counts the keys that belong to the present plan, and deletes those of earlier ones. Returns whether there is anything left to do after
-     * the end of a plan.
+     * Counts the keys that belong to the present plan, and deletes those of earlier ones. Returns whether there is anything left to do
+     * after the end of a plan.
      */
-    private boolean look(FollowPlan present, BackgroundCommands deletions) throws InterruptedException {
-        looked = present;
+    private boolean sweep(FollowPlan present, BackgroundCommands deletions) throws InterruptedException {
+        sweptPlan = present;
         boolean ended = present.hasEnded();
         if (ended && !known.getAsBoolean()) {
             return false;
@@ -184,7 +184,7 @@ public final class MarkerUpkeep implements AutoCloseable {
             StripeLock lock = keyspace.lock(store.slot());
             lock.lock();
             try {
-                cursor = store.table().scan(cursor, LOOKED_AT_ONCE, record -> count[0] += ofRunner.accepts(record) ? 1 : 0);
+                cursor = store.table().scan(cursor, SCANNED_AT_ONCE, record -> count[0] += ofRunner.accepts(record) ? 1 : 0);
             } finally {
                 lock.unlock();
             }
@@ -204,7 +204,7 @@ public final class MarkerUpkeep implements AutoCloseable {
         do {
             ran = deletions.inSlot(store.slot(), () -> {
                 List<Long> found = new ArrayList<>();
-                cursor[0] = store.table().scan(cursor[0], LOOKED_AT_ONCE, record -> {
+                cursor[0] = store.table().scan(cursor[0], SCANNED_AT_ONCE, record -> {
                     if (wanted.accepts(record)) {
                         found.add(record);
                     }

@@ -26,7 +26,7 @@ public final class PlanChanges {
     static final CommandException KEYS =
             Errors.err("The target has keys already. Delete them first, because they would be mixed with those of the server to follow");
 
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final int END_MS = 1000;
 
@@ -55,7 +55,7 @@ public final class PlanChanges {
         }
         following.agree(plan);
         // A client may have written until its node has heard of the plan.
-        problem = problem("CHECK", server, Long.toString(plan.firstTerm()));
+        problem = problem("CHECK", server, Long.toString(plan.firstCopyNumber()));
         following.agree(plan.in(problem == null ? Phase.FOLLOWING : Phase.STOPPED));
         return problem;
     }
@@ -84,7 +84,7 @@ public final class PlanChanges {
         String problem;
         do {
             LockSupport.parkNanos(POLL_NANOS);
-            problem = problem("CHECK", Integer.toString(plan.standaloneServer()), Long.toString(plan.firstTerm()));
+            problem = problem("CHECK", Integer.toString(plan.standaloneServer()), Long.toString(plan.firstCopyNumber()));
         } while (KEYS.text().equals(problem) && isDiscarding(plan));
         if (problem == null) {
             following.agree(plan.in(Phase.STOPPED));
@@ -95,12 +95,13 @@ public final class PlanChanges {
     /** Whether no other operator has ended the plan, and this node has not stopped. */
     private boolean isDiscarding(FollowPlan plan) {
         FollowPlan present = following.plan();
-        return !following.isClosed() && present != null && present.firstTerm() == plan.firstTerm() && present.phase() == Phase.DISCARDING;
+        return !following.isClosed() && present != null && present.firstCopyNumber() == plan.firstCopyNumber()
+                && present.phase() == Phase.DISCARDING;
     }
 
     /** Asks all nodes. Returns the first error, or null. */
     private @Nullable String problem(String... check) {
-        long end = clock.nanos() + PATIENCE_NANOS;
+        long end = clock.nanos() + TIMEOUT_NANOS;
         for (NodeView node : view.get().nodes()) {
             String problem = problem(node, check);
             while (UNKNOWN.text().equals(problem) && clock.nanos() - end < 0) {
@@ -127,7 +128,8 @@ public final class PlanChanges {
                     ? "ERR Node " + name + " has an older version, which cannot follow a server. Upgrade all nodes first"
                     : refusal.text();
         } catch (IOException unreachable) {
-            return "ERR Node " + name + " cannot be reached (" + unreachable.getMessage() + "). All nodes have to know that they follow a server";
+            return "ERR Node " + name + " cannot be reached (" + unreachable.getMessage()
+                    + "). All nodes have to know that they follow a server";
         }
     }
 }

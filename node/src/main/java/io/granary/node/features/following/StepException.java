@@ -1,11 +1,25 @@
 package io.granary.node.features.following;
 
-/** Why an owner takes no further steps on a connection. The message is the error for the runner. */
-final class StepException extends Exception {
+import java.io.IOException;
+
+/** Ends the steps on a connection between a runner and an owner, at either end. No later step on this connection was done. */
+public final class StepException extends IOException {
 
     private static final long serialVersionUID = 1L;
 
+    private final transient StepRefusal refusal;
+
+    public StepException(StepRefusal refusal) {
+        super(refusal.text());
+        this.refusal = refusal;
+    }
+
+    /** An error that says nothing about the state of a slot. */
     StepException(String error) {
-        super(error, null, false, false);
+        this(new StepRefusal.Failed(error));
+    }
+
+    public StepRefusal refusal() {
+        return refusal;
     }
 }

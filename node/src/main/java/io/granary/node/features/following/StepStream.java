@@ -31,8 +31,8 @@ final class StepStream implements AppliedStream, StreamReceiver {
     /** After this time the event loop serves its other clients. */
     private static final long TURN_NANOS = 20_000_000;
 
-    /** How often a stream that waits for replicas looks for their acknowledgements. */
-    private static final long LOOK_MS = 1;
+    /** How often a stream that waits for replicas polls their acknowledgements. */
+    private static final long POLL_MS = 1;
 
     /** After an error, the runner has so long to read it and to close the connection. */
     private static final long LAST_MS = 10_000;
@@ -192,7 +192,7 @@ final class StepStream implements AppliedStream, StreamReceiver {
 
     /** No further step is applied. What the runner has sent meanwhile is read and dropped, so that it gets the error. */
     private void end(StepException reason) {
-        refusal = String.valueOf(reason.getMessage()).replaceAll("[\r\n]", " ");
+        refusal = reason.refusal().text().replaceAll("[\r\n]", " ");
         channel.eventLoop().schedule(() -> channel.close(), LAST_MS, TimeUnit.MILLISECONDS);
     }
 
@@ -228,7 +228,7 @@ final class StepStream implements AppliedStream, StreamReceiver {
         }
         boolean lost = services.condition().replica();
         if (!lost && !(services.lease().request() && replicas.acknowledgements().allReached(offset) && services.gate().makeSafe(offset))) {
-            channel.eventLoop().schedule(() -> await(offset, steps), LOOK_MS, TimeUnit.MILLISECONDS);
+            channel.eventLoop().schedule(() -> await(offset, steps), POLL_MS, TimeUnit.MILLISECONDS);
             return;
         }
         awaiting = false;

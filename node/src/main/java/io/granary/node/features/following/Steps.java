@@ -6,6 +6,13 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.features.following.StepRefusal.Damaged;
+import io.granary.node.features.following.StepRefusal.Ended;
+import io.granary.node.features.following.StepRefusal.Failed;
+import io.granary.node.features.following.StepRefusal.Gap;
+import io.granary.node.features.following.StepRefusal.Later;
+import io.granary.node.features.following.StepRefusal.Rejected;
+import io.granary.node.features.following.StepRefusal.Superseded;
 import io.granary.node.routing.Router;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.Request;
@@ -25,8 +32,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the steps of one runner to the slots of this node. A step is one unit of the source's log (or some records of its snapshot) that
- * changes one slot. It is applied if it comes next for its slot, and left out if it was done before.
+ * Applies the steps of one runner to the slots of this node. A step is one unit of the upstream's log (or some records of its snapshot)
+ * that changes one slot. It is applied if it comes next for its slot, and left out if it was done before.
  */
 final class Steps {
 
@@ -51,10 +58,10 @@ final class Steps {
 
     // the present step
     private int slot;
-    private long term;
+    private long copyNumber;
     private long previous;
     private long position;
-    private @Nullable String refusal;
+    private @Nullable StepRefusal refusal;
     private boolean done;
 
     /** @param inForce whether the plan that the runner follows is still in force */
@@ -69,10 +76,11 @@ final class Steps {
         commands.select(first);
     }
 
-    /** SELECT, with the number of a database at the source. */
+    /** SELECT, with the number of a database at the upstream. */
     void select(long number) throws StepException {
         if (number < 0 || number >= numbers.countAtServer(first)) {
-            throw new StepException(Errors.DB_INDEX_OUT_OF_RANGE.text() + " (the target has " + numbers.countAtServer(first) + " databases)");
+            throw new StepException(Errors.DB_INDEX_OUT_OF_RANGE.text() + " (the target has " + numbers.countAtServer(first)
+                    + " databases)");
         }
         commands.select(numbers.ofClient(first, (int) number));
     }
@@ -83,9 +91,9 @@ final class Steps {
      * Deletes the keys of a slot in the databases of the target, unless this copy has done so before. Returns false if the time is over
      * before that. Then the caller calls this again.
      */
-    boolean clear(int ofKeys, long ofCopy, BooleanSupplier late) throws StepException {
+    boolean clear(int ofKeys, long newCopyNumber, BooleanSupplier late) throws StepException {
         slot = ofKeys;
-        term = ofCopy;
+        copyNumber = newCopyNumber;
         return repeat(this::clearSome, late);
     }
 
@@ -103,15 +111,15 @@ final class Steps {
     private void clearSome() {
         SlotStore store = keyspace.store(first, slot);
         marker.read(store);
-        if (marker.term() > term) {
-            refusal = "TERM " + slot + " " + marker.term();
-        } else if (marker.term() == term && marker.position() >= 0) {
+        if (marker.copyNumber() > copyNumber) {
+            refusal = new Superseded(slot, marker.copyNumber());
+        } else if (marker.copyNumber() == copyNumber && marker.position() >= 0) {
             done = true;
         } else {
             // also before the last deletion, so that no step of an earlier copy comes in between
             boolean more = deleteSome(true);
-            if (!more || marker.term() < term) {
-                refusal = marker.write(commands, slot, term, more ? Marker.CLEARING : 0);
+            if (!more || marker.copyNumber() < copyNumber) {
+                mark(more ? Marker.CLEARING : 0);
             }
             done = !more;
         }
@@ -124,7 +132,8 @@ final class Steps {
      */
     private boolean deleteSome(boolean all) {
         for (SlotStore store : keyspace.stores(slot)) {
-            if (all ? numbers.standaloneServer(store.database()) == numbers.standaloneServer(first) : store.database() == commands.database()) {
+            if (all ? numbers.standaloneServer(store.database()) == numbers.standaloneServer(first)
+                    : store.database() == commands.database()) {
                 List<Long> found = some(store);
                 if (!found.isEmpty()) {
                     commands.delete(store, found);
@@ -152,9 +161,9 @@ final class Steps {
     // ---- STEP
 
     /** Begins a step. Its unit follows. */
-    void begin(int ofKeys, long ofCopy, long previousPosition, long newPosition) {
+    void begin(int ofKeys, long newCopyNumber, long previousPosition, long newPosition) {
         slot = ofKeys;
-        term = ofCopy;
+        copyNumber = newCopyNumber;
         previous = previousPosition;
         position = newPosition;
     }
@@ -223,10 +232,10 @@ final class Steps {
     /** Whether the step comes next in its slot. If one before it is missing, this notes a refusal. */
     private boolean isNext() {
         marker.read(keyspace.store(first, slot));
-        if (marker.term() > term) {
-            refusal = "TERM " + slot + " " + marker.term();
-        } else if (marker.term() < term || marker.position() < previous || marker.position() < 0) {
-            refusal = "GAP " + slot + " " + (marker.term() < term ? Marker.CLEARING : marker.position());
+        if (marker.copyNumber() > copyNumber) {
+            refusal = new Superseded(slot, marker.copyNumber());
+        } else if (marker.copyNumber() < copyNumber || marker.position() < previous || marker.position() < 0) {
+            refusal = new Gap(slot, marker.copyNumber() < copyNumber ? Gap.NOT_CLEARED : marker.position());
         }
         return refusal == null && marker.position() < position;
     }
@@ -236,7 +245,7 @@ final class Steps {
             try {
                 select(Long.parseLong(request.toText(1)));
             } catch (StepException | NumberFormatException reason) {
-                refusal = reason.getMessage();
+                refusal = new Failed(String.valueOf(reason.getMessage()));
             }
             return;
         }
@@ -247,19 +256,25 @@ final class Steps {
         }
         String error = commands.repeat(command, request);
         if (error != null) {
-            refusal = ERROR_OF_REQUEST.matcher(error).matches() ? "REFUSED " + slot + " " + error + " ('" + command.fullName() + "')" : error;
+            refusal = ERROR_OF_REQUEST.matcher(error).matches()
+                    ? new Rejected(slot, error + " ('" + command.fullName() + "')") : new Failed(error);
         }
     }
 
-    /** Writes the marker behind the changes of the unit. If a part of the unit is missing, the slot needs a new copy. */
+    /** Writes the marker after the changes of the unit. If a part of the unit is missing, the slot needs a new copy. */
     private void conclude() {
         if (refusal == null) {
-            refusal = marker.write(commands, slot, term, position);
+            mark(position);
         }
         if (refusal != null && commands.hasChanged()) {
             marker.remove(commands, keyspace.store(first, slot));
-            refusal = "LOST " + slot + " " + refusal;
+            refusal = new Damaged(slot, refusal.text());
         }
+    }
+
+    private void mark(long newPosition) {
+        String error = marker.write(commands, slot, copyNumber, newPosition);
+        refusal = error == null ? null : new Failed(error);
     }
 
     /** Deletes some keys of the slot. If the step is repeated, it goes on with what is left. */
@@ -274,7 +289,7 @@ final class Steps {
 
     // ---- READ
 
-    /** Runs a request that only reads. It sees expired keys, as the changes of the source do. */
+    /** Runs a request that only reads. It sees expired keys, as the changes of the upstream do. */
     void read(Command<NodeCall> command, Request request, Consumer<ByteBuf> reply) throws StepException {
         if (!command.is(CommandFlag.READONLY) || (numbers.areDistributed(first) ? router.slotOf(request, command) : slot) != slot) {
             throw new StepException("ERR '" + command.fullName() + "' does not read keys of slot " + slot);
@@ -287,7 +302,7 @@ final class Steps {
     private void inSlot(Runnable step) throws StepException {
         refusal = null;
         if (!commands.inSlot(slot, this::mayChange, step) && refusal == null) {
-            refusal = "TRYAGAIN a script is busy";
+            refusal = new Later("TRYAGAIN a script is busy");
         }
         if (refusal != null) {
             throw new StepException(refusal);
@@ -299,12 +314,12 @@ final class Steps {
         NodeCondition condition = services.condition();
         ClusterView view = services.view();
         if (!inForce.getAsBoolean()) {
-            refusal = "ENDED the cluster follows another server, or none";
+            refusal = new Ended("the cluster follows another server, or none");
         } else if (condition.halted() || condition.loading() || condition.readOnly() && view.isMine(slot) || condition.holds(slot)) {
-            refusal = "TRYAGAIN slot " + slot + " cannot be changed at this moment";
+            refusal = new Later("TRYAGAIN slot " + slot + " cannot be changed at this moment");
         } else if (!view.isMine(slot)) {
             NodeView owner = view.owner(slot);
-            refusal = owner == null ? "TRYAGAIN slot " + slot + " has no owner" : "MOVED " + slot + " " + owner.address();
+            refusal = new Later(owner == null ? "TRYAGAIN slot " + slot + " has no owner" : "MOVED " + slot + " " + owner.address());
         }
         return refusal == null;
     }

@@ -58,13 +58,13 @@ final class FollowedStepsInClusterTest {
     /** Returns how many units each slot has got. */
     private long play(EmbeddedCluster cluster, ExecutorService threads, AtomicLong end) throws Exception {
         Map<Integer, AtomicLong> sent = new TreeMap<>();
-        long term = FollowedStepsTest.follow(cluster);
+        long copyNumber = FollowedStepsTest.follow(cluster);
         List<Future<?>> runners = new ArrayList<>();
         for (int slot : SLOTS) {
             sent.put(slot, new AtomicLong());
             for (int i = 0; i < 2; i++) {
                 runners.add(threads.submit(new TestRunner(
-                        cluster, source, term, slot, tags.of(slot), random.split(), end, sent.get(slot))));
+                        cluster, source, copyNumber, slot, tags.of(slot), random.split(), end, sent.get(slot))));
             }
         }
         for (int i = 0; i < EVENTS; i++) {
@@ -119,13 +119,15 @@ final class FollowedStepsInClusterTest {
         } else {
             owner.stop();
             if (!replicas.isEmpty() && random.nextBoolean()) {
-                await().atMost(LONG).alias("the replica takes over, seed " + seed).until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning)
+                await().atMost(LONG).alias("the replica takes over, seed " + seed)
+                        .until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning)
                         .allMatch(node -> node.view().owner(slot).id().equals(replicas.getFirst().id())));
             }
             owner.start();
         }
         cluster.awaitOk();
-        await().atMost(LONG).alias("all nodes are in sync, seed " + seed).until(() -> cluster.nodes().stream().allMatch(EmbeddedNode::isInSync));
+        await().atMost(LONG).alias("all nodes are in sync, seed " + seed)
+                .until(() -> cluster.nodes().stream().allMatch(EmbeddedNode::isInSync));
     }
 
     private void ask(EmbeddedNode node, String... request) {

@@ -40,33 +40,34 @@ final class FollowedStepsTest {
     }
 
     /**
-     * Lets the cluster follow a server that is not there. The test is the runner. Returns the number of a copy that no runner of the cluster
-     * begins.
+     * Lets the cluster follow a server that is not there. The test is the runner. Returns the number of a copy that no runner of the
+     * cluster begins.
      */
     static long follow(EmbeddedCluster cluster) {
         try (Wire operator = Wire.to(cluster.node(0).port())) {
             assertThat(operator.ask("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1")).isEqualTo("OK");
         }
-        return FollowPlan.termAt(System.currentTimeMillis() + 1_000_000);
+        return FollowPlan.copyNumberAt(System.currentTimeMillis() + 1_000_000);
     }
 
     /** A connection that carries the steps of one copy. */
-    private record Runner(Wire wire, long term) implements AutoCloseable {
+    private record Runner(Wire wire, long copyNumber) implements AutoCloseable {
         @Override
         public void close() {
             wire.close();
         }
     }
 
-    private Runner begin(long term) {
+    private Runner begin(long copyNumber) {
         Wire runner = Wire.to(cluster.node(0).port());
-        assertThat(runner.ask("CLUSTER", "FOLLOWED", "BEGIN", "link", Long.toString(term))).isEqualTo("OK");
-        assertThat(runner.send("CLUSTER FOLLOWED CLEAR 0 " + term + "\r\n").reply()).isEqualTo("(integer) 1");
-        return new Runner(runner, term);
+        assertThat(runner.ask("CLUSTER", "FOLLOWED", "BEGIN", "link", Long.toString(copyNumber))).isEqualTo("OK");
+        assertThat(runner.send("CLUSTER FOLLOWED CLEAR 0 " + copyNumber + "\r\n").reply()).isEqualTo("(integer) 1");
+        return new Runner(runner, copyNumber);
     }
 
     private static String step(Runner runner, long previous, long position, String unit) {
-        return runner.wire().send("CLUSTER FOLLOWED STEP 0 " + runner.term() + " " + previous + " " + position + "\r\n" + unit + "\r\n").reply();
+        return runner.wire().send("CLUSTER FOLLOWED STEP 0 " + runner.copyNumber() + " " + previous + " " + position + "\r\n" + unit
+                + "\r\n").reply();
     }
 
     /** Ends the plan, and removes what the test has left. */
@@ -90,12 +91,12 @@ final class FollowedStepsTest {
 
     @Test
     void aLaterCopyReplacesAnEarlierOne() {
-        long term = follow(cluster);
-        try (Runner earlier = begin(term)) {
+        long copyNumber = follow(cluster);
+        try (Runner earlier = begin(copyNumber)) {
             assertThat(step(earlier, 0, 5, "SET " + KEY + " old")).isEqualTo("(integer) 2");
-            try (Runner later = begin(term + 1)) {
+            try (Runner later = begin(copyNumber + 1)) {
                 assertThat(client.ask("EXISTS", KEY)).isEqualTo("(integer) 0");
-                assertThat(step(earlier, 5, 6, "SET " + KEY + " older")).isEqualTo("(error) TERM 0 " + (term + 1));
+                assertThat(step(earlier, 5, 6, "SET " + KEY + " older")).isEqualTo("(error) TERM 0 " + (copyNumber + 1));
                 assertThat(step(later, 0, 1, "SET " + KEY + " new")).isEqualTo("(integer) 2");
             }
             assertThat(client.ask("GET", KEY)).isEqualTo("\"new\"");
@@ -193,7 +194,8 @@ final class FollowedStepsTest {
     @Test
     void onlyTheStandaloneServerThatFollowsRefusesWrites() {
         assertThat(client.ask("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1", "STANDALONE", "1")).isEqualTo("OK");
-        try (Wire server = Wire.to(standalonePort); Runner runner = begin(FollowPlan.termAt(System.currentTimeMillis() + 1_000_000))) {
+        try (Wire server = Wire.to(standalonePort);
+                Runner runner = begin(FollowPlan.copyNumberAt(System.currentTimeMillis() + 1_000_000))) {
             assertThat(client.ask("SET", KEY, "1")).isEqualTo("OK");
             assertThat(server.ask("SET", "key", "1")).startsWith("(error) READONLY This server follows 127.0.0.1:1.");
             assertThat(step(runner, 0, 1, "MSET a 1 b 2")).isEqualTo("(integer) 2");
@@ -217,9 +219,9 @@ final class FollowedStepsTest {
 
     @Test
     void whatDoesNotBelongIntoAStepIsRefused() {
-        long term = follow(cluster);
+        long copyNumber = follow(cluster);
         for (String unit : new String[] {"SET other 1", "GET " + KEY, "EVAL return 0", "MSET " + KEY + " 1 other 2", "PUBLISH a b"}) {
-            try (Runner runner = begin(term)) {
+            try (Runner runner = begin(copyNumber)) {
                 assertThat(step(runner, 0, 1, unit)).as(unit).startsWith("(error) ERR ");
             }
         }

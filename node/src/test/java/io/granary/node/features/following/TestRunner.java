@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plays a runner for one slot: sends the units of a source to the owner, and begins again behind what the owner has after each failure. It ends
- * when the owner has acknowledged the last unit.
+ * Plays a runner for one slot: sends the units of a source to the owner, and begins again behind what the owner has after each failure. It
+ * ends when the owner has acknowledged the last unit.
  */
 final class TestRunner implements Runnable {
 
@@ -20,7 +20,7 @@ final class TestRunner implements Runnable {
 
     private final EmbeddedCluster cluster;
     private final TestSource source;
-    private final long term;
+    private final long copyNumber;
     private final int slot;
     private final String tag;
     private final SplittableRandom random;
@@ -31,11 +31,11 @@ final class TestRunner implements Runnable {
     private int errors;
 
     TestRunner(
-            EmbeddedCluster cluster, TestSource source, long term, int slot, String tag, SplittableRandom random, AtomicLong end,
+            EmbeddedCluster cluster, TestSource source, long copyNumber, int slot, String tag, SplittableRandom random, AtomicLong end,
             AtomicLong sent) {
         this.cluster = cluster;
         this.source = source;
-        this.term = term;
+        this.copyNumber = copyNumber;
         this.slot = slot;
         this.tag = tag;
         this.random = random;
@@ -85,18 +85,19 @@ final class TestRunner implements Runnable {
 
     /** Returns the next unit for another connection. */
     private long feed(Wire owner, long first) {
-        if (!owner.ask("CLUSTER", "FOLLOWED", "BEGIN", "test", Long.toString(term)).equals("OK")) {
+        if (!owner.ask("CLUSTER", "FOLLOWED", "BEGIN", "test", Long.toString(copyNumber)).equals("OK")) {
             rest();
             return first;
         }
         long next = first;
         long acknowledged = next;
-        owner.request("CLUSTER", "FOLLOWED", "CLEAR", Integer.toString(slot), Long.toString(term));
+        owner.request("CLUSTER", "FOLLOWED", "CLEAR", Integer.toString(slot), Long.toString(copyNumber));
         long steps = 1;
         while (acknowledged < end.get()) {
             StringBuilder batch = new StringBuilder();
             for (int i = random.nextInt(1, 30); i > 0 && next < end.get(); i--, next++, steps++) {
-                batch.append("CLUSTER FOLLOWED STEP ").append(slot).append(' ').append(term).append(' ').append(next == 0 ? 0 : TestSource.position(next - 1))
+                batch.append("CLUSTER FOLLOWED STEP ").append(slot).append(' ').append(copyNumber).append(' ')
+                        .append(next == 0 ? 0 : TestSource.position(next - 1))
                         .append(' ').append(TestSource.position(next)).append("\r\n").append(source.unit(slot, tag, next));
                 sent.accumulateAndGet(next + 1, Math::max);
             }
@@ -106,7 +107,7 @@ final class TestRunner implements Runnable {
                 if (answer.isError()) {
                     rest();
                     String[] words = answer.text().split(" ");
-                    return words[0].equals("GAP") ? TestSource.unitBehind(Math.max(0, Long.parseLong(words[2]))) : acknowledged;
+                    return words[0].equals("GAP") ? TestSource.unitAfter(Math.max(0, Long.parseLong(words[2]))) : acknowledged;
                 }
                 acknowledged = Math.max(acknowledged, next - (steps - Long.parseLong(answer.text())));
             }

@@ -13,7 +13,7 @@ record TestSource(long seed) {
     }
 
     /** The unit behind a position; 0 behind the beginning. */
-    static long unitBehind(long position) {
+    static long unitAfter(long position) {
         return position == 0 ? 0 : (position - 1) / 3 + 1;
     }
 

@@ -5,13 +5,13 @@ import io.granary.slots.SlotSet;
 /**
  * A place up to which the owners have all steps.
  *
- * @param terms the number of the copy of each slot that the link has; 0 for other slots
+ * @param copyNumbers the number of the copy of each slot that the link has; 0 for other slots
  * @param previous the position of the last step of each slot before the place; 0 if there was none, or if it is not known
  */
-record Checkpoint(Place place, long[] terms, long[] previous, long timeNanos) {
+record Checkpoint(Place place, long[] copyNumbers, long[] previous, long timeNanos) {
 
     /** The slots that the link has at this place. */
     SlotSet slots() {
-        return SlotSet.ALL.filter(slot -> terms[slot] != 0);
+        return SlotSet.ALL.filter(slot -> copyNumbers[slot] != 0);
     }
 }

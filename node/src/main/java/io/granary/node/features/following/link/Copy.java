@@ -1,34 +1,36 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.link.StoredLink.State;
+import io.granary.persistence.disk.Disk;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** One copy of a source, as far as it has arrived: the snapshot and the replication log behind it. */
+/** One copy of an upstream, as far as it has arrived: the snapshot and the replication log after it. */
 final class Copy implements AutoCloseable {
 
     private static final String SNAPSHOT = "snapshot.rdb";
 
-    private final Path folder;
+    private final Folder folder;
     /** Names this node as the receiver of the files. */
     private final String runner;
-    private final long term;
+    private final long number;
     private final Place start;
     private final @Nullable ReceivedSnapshot snapshot;
     private final ReceivedLog log;
     private volatile String id;
-    /** No runner has sent steps from behind this offset, except those that the log contains. */
+    /** No runner has sent steps from after this offset, except those that the log contains. */
     private volatile long sentMax;
     private volatile long keysTotal = -1;
+    private volatile @Nullable String failure;
     private volatile boolean closed;
 
     private Copy(
-            Path folder, String runner, long term, String id, Place start, @Nullable ReceivedSnapshot snapshot, ReceivedLog log, long sentMax) {
+            Folder folder, String runner, long number, String id, Place start, @Nullable ReceivedSnapshot snapshot, ReceivedLog log,
+            long sentMax) {
         this.folder = folder;
         this.runner = runner;
-        this.term = term;
+        this.number = number;
         this.id = id;
         this.start = start;
         this.snapshot = snapshot;
@@ -37,19 +39,23 @@ final class Copy implements AutoCloseable {
     }
 
     /** A new copy. The snapshot is that of an offset. */
-    static Copy begin(long term, String id, long offset, Path folder, String runner, Signal news) throws IOException {
-        ReceivedSnapshot snapshot = new ReceivedSnapshot(folder.resolve(SNAPSHOT));
-        Copy copy = new Copy(folder, runner, term, id, Place.first(offset), snapshot, new ReceivedLog(folder, offset, news), 0);
-        copy.note();
-        return copy;
+    static Copy begin(long number, String id, long offset, Folder folder, String runner, Signal news) throws IOException {
+        Journal.of(runner, number, id, 0).write(folder);
+        ReceivedLog log = new ReceivedLog(folder, offset, news);
+        try {
+            ReceivedSnapshot snapshot = new ReceivedSnapshot(folder.disk(), folder.file(SNAPSHOT));
+            return new Copy(folder, runner, number, id, Place.first(offset), snapshot, log, 0);
+        } catch (IOException failure) {
+            log.close();
+            throw failure;
+        }
     }
 
     /** A copy that another runner has brought up to an offset. */
-    static Copy resume(State state, Path folder, String runner, Signal news) throws IOException {
-        Copy copy = new Copy(folder, runner, state.term(), state.id(), Place.inLog(state.offset(), state.database()), null,
+    static Copy resume(State state, Folder folder, String runner, Signal news) throws IOException {
+        Journal.of(runner, state.copyNumber(), state.id(), 0).write(folder);
+        return new Copy(folder, runner, state.copyNumber(), state.id(), Place.inLog(state.offset(), state.database()), null,
                 new ReceivedLog(folder, state.offset(), news), Long.MAX_VALUE);
-        copy.note();
-        return copy;
     }
 
     /**
@@ -57,22 +63,24 @@ final class Copy implements AutoCloseable {
      *
      * @param runner the last runner of the link
      */
-    static @Nullable Copy reopen(State state, Path folder, String runner, Signal news) throws IOException {
+    static @Nullable Copy reopen(State state, Folder folder, String runner, Signal news) throws IOException {
         Journal journal = Journal.read(folder);
-        if (journal == null || !journal.runner().equals(runner) || journal.term() != state.term()) {
+        if (journal == null || !journal.runner().equals(runner) || journal.copyNumber() != state.copyNumber()) {
             return null;
         }
         ReceivedLog log = ReceivedLog.reopen(folder, news);
         if (log == null) {
             return null;
         }
-        Path file = folder.resolve(SNAPSHOT);
+        Disk disk = folder.disk();
+        Path file = folder.file(SNAPSHOT);
         if (state.isContinuable() && log.reaches(state.offset())) {
-            return new Copy(folder, runner, state.term(), journal.id(), Place.inLog(state.offset(), state.database()), null, log, 0);
+            return new Copy(folder, runner, state.copyNumber(), journal.id(), Place.inLog(state.offset(), state.database()), null, log, 0);
         }
-        if (!state.isContinuable() && journal.snapshotBytes() > 0 && Files.exists(file) && Files.size(file) == journal.snapshotBytes()) {
+        if (!state.isContinuable() && journal.snapshotBytes() > 0 && disk.exists(file) && disk.size(file) == journal.snapshotBytes()) {
             // the owners leave out the keys that they have
-            return new Copy(folder, runner, state.term(), journal.id(), Place.first(log.start()), ReceivedSnapshot.reopen(file), log, 0);
+            return new Copy(folder, runner, state.copyNumber(), journal.id(), Place.first(log.start()), ReceivedSnapshot.reopen(disk, file),
+                    log, 0);
         }
         log.leave();
         return null;
@@ -80,11 +88,11 @@ final class Copy implements AutoCloseable {
 
     /** Writes what the files contain. */
     private void note() throws IOException {
-        Journal.of(runner, term, id, snapshot != null && snapshot.isComplete() ? snapshot.received() : 0).write(folder);
+        Journal.of(runner, number, id, snapshot != null && snapshot.isComplete() ? snapshot.received() : 0).write(folder);
     }
 
-    long term() {
-        return term;
+    long number() {
+        return number;
     }
 
     /** Where this node begins to send steps. */
@@ -92,7 +100,7 @@ final class Copy implements AutoCloseable {
         return start;
     }
 
-    /** The replication ID of the source at the end of the log. */
+    /** The replication ID of the upstream at the end of the log. */
     String id() {
         return id;
     }
@@ -104,14 +112,15 @@ final class Copy implements AutoCloseable {
     }
 
     /**
-     * Whether the log contains each change that was sent to an owner. An earlier runner may have sent changes that this one has not received
-     * yet. If another server continued the log from here, it could have other changes in their place, and the owners would leave them out.
+     * Whether the log contains each change that was sent to an owner. An earlier runner may have sent changes that this one has not
+     * received yet. If another server continued the log from here, it could have other changes in their place, and the owners would leave
+     * them out.
      */
     boolean hasAllSent() {
         return log.end() >= sentMax;
     }
 
-    /** Earlier runners have ended before the log of the source was at this offset. */
+    /** Earlier runners have ended before the log of the upstream was at this offset. */
     void earlierRunnersEnded(long offset) {
         sentMax = Math.min(sentMax, offset);
     }
@@ -147,13 +156,24 @@ final class Copy implements AutoCloseable {
         }
     }
 
-    /** Whether the source can continue the log where it ends. */
+    /** Whether the upstream can continue the log where it ends. */
     boolean isContinuable() {
         return !closed && (snapshot == null || snapshot.isComplete());
     }
 
     boolean isClosed() {
         return closed;
+    }
+
+    /** Gives the copy up, because the owners cannot get all of it. */
+    void fail(String reason) throws IOException {
+        failure = reason;
+        close();
+    }
+
+    /** Why the copy has failed; null if it has not. */
+    @Nullable String failure() {
+        return failure;
     }
 
     /** Ends the work with the copy. Its files stay for the next run of this node. From any thread. */

@@ -1,6 +1,15 @@
 package io.granary.node.features.following.link;
 
 import io.granary.gossip.ClusterView;
+import io.granary.node.features.following.StepException;
+import io.granary.node.features.following.StepRefusal;
+import io.granary.node.features.following.StepRefusal.Damaged;
+import io.granary.node.features.following.StepRefusal.Ended;
+import io.granary.node.features.following.StepRefusal.Failed;
+import io.granary.node.features.following.StepRefusal.Gap;
+import io.granary.node.features.following.StepRefusal.Later;
+import io.granary.node.features.following.StepRefusal.Rejected;
+import io.granary.node.features.following.StepRefusal.Superseded;
 import io.granary.node.features.following.link.Place.Stage;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
@@ -38,27 +47,26 @@ final class CopySteps {
     private String logged = "";
 
     /**
-     * @param terms the number of the copy of each slot; 0 if the copy does not have the slot at its beginning
-     * @param last the position of the last step of a slot, as far as it is known; 0 otherwise
-     * @param moved brings the slots that move to the source; null if the source is no cluster
+     * @param start where the steps begin
+     * @param moved brings the slots that move to the upstream; null if the upstream is no cluster
      * @param connections makes new connections to the owners
      * @param news is raised when more of the log has arrived, when owners answer, and when the copy is given up
      * @param confirmed gets each place up to which the owners have everything
      */
     CopySteps(
-            Copy copy, Target target, long[] terms, long[] last, @Nullable MovedSlots moved, LeftOut leftOut, ClusterFunctions functions,
+            Copy copy, Target target, Checkpoint start, @Nullable MovedSlots moved, LeftOut leftOut, ClusterFunctions functions,
             LinkServices services, Supplier<Owners> connections, Signal news, Consumer<Checkpoint> confirmed) {
         this.copy = copy;
-        results = new Results(copy.term());
+        results = new Results(copy.number());
         this.target = target;
         this.moved = moved;
-        slots = SlotSet.ALL.filter(slot -> terms[slot] != 0);
+        slots = start.slots();
         this.leftOut = leftOut;
         this.functions = functions;
         this.services = services;
         this.connections = connections;
         this.news = news;
-        progress = new Progress(copy.start(), terms, last, services.clock(), place -> {
+        progress = new Progress(start, services.clock(), place -> {
             problem = null;
             waitMs = RETRY_MS;
             confirmed.accept(place);
@@ -69,14 +77,14 @@ final class CopySteps {
      * Returns when the copy was given up.
      *
      * @throws CopyFailure if a new copy has to begin
-     * @throws StepRefusal if another runner goes on
+     * @throws StepException if another runner goes on
      */
-    void run() throws CopyFailure, StepRefusal, InterruptedException {
+    void run() throws CopyFailure, StepException, InterruptedException {
         while (!copy.isClosed()) {
             try (Owners owners = connections.get()) {
                 send(progress.rewind(), owners);
-            } catch (StepRefusal refusal) {
-                refused(refusal);
+            } catch (StepException refused) {
+                recover(refused.refusal());
             } catch (IOException reason) {
                 if (!copy.isClosed()) {
                     retry(String.valueOf(reason.getMessage()), RETRY_MS_MAX);
@@ -85,34 +93,40 @@ final class CopySteps {
         }
     }
 
-    private void refused(StepRefusal refusal) throws CopyFailure, StepRefusal, InterruptedException {
-        if (moved != null && moved.refused(refusal, progress)) {
-            Thread.sleep(RETRY_MS);
-            return;
+    /** Prepares the next attempt. The link of a shard can copy single slots again, other links only all of them. */
+    private void recover(StepRefusal refusal) throws CopyFailure, StepException, InterruptedException {
+        switch (refusal) {
+            case Superseded(int slot, long copyNumber) when moved != null -> {
+                moved.seen(copyNumber);
+                copyAgain(slot);
+            }
+            case Damaged(int slot, _) when moved != null -> copyAgain(slot);
+            case Gap(int slot, long position) when moved != null && position == Gap.NOT_CLEARED -> copyAgain(slot);
+            case Superseded _, Ended _ -> throw new StepException(refusal);
+            case Damaged _ -> throw new CopyFailure(refusal.text());
+            case Gap gap -> goBack(gap);
+            // the next snapshot contains the result of this change. But a value of a snapshot would be rejected again
+            case Rejected _ when progress.confirmed().stage() == Stage.LOG ->
+                throw new CopyFailure("the cluster cannot repeat a change of the source: " + refusal.text());
+            case Rejected _, Failed _ -> retry(refusal.text(), RETRY_MS_MAX);
+            case Later _ -> retry(refusal.text(), waitMs);
         }
-        switch (refusal.kind()) {
-            case SUPERSEDED -> throw refusal;
-            case DAMAGED -> throw new CopyFailure(refusal.text());
-            case GAP -> {
-                String[] words = refusal.text().split(" ");
-                services.log().notice("An owner has lost changes of the followed server, which are sent again: " + refusal.text());
-                if (words.length == 3 && progress.forgetAfter(Integer.parseInt(words[1]), Long.parseLong(words[2]))) {
-                    retry(refusal.text(), waitMs);
-                } else if (words.length == 3 && moved != null) {
-                    progress.lose(slotsBeside(Integer.parseInt(words[1])));
-                } else {
-                    throw new CopyFailure("an owner has lost changes that are no longer known here: " + refusal.text());
-                }
-            }
-            case REFUSED -> {
-                // the source has such changes in its data, but a value in its snapshot that is refused now would be refused again
-                if (progress.confirmed().stage() == Stage.LOG) {
-                    throw new CopyFailure("the cluster cannot repeat a change of the source: " + refusal.text());
-                }
-                retry(refusal.text(), RETRY_MS_MAX);
-            }
-            case LATER -> retry(refusal.text(), waitMs);
-            case FAILED -> retry(refusal.text(), RETRY_MS_MAX);
+    }
+
+    private void copyAgain(int slot) throws InterruptedException {
+        progress.lose(SlotSet.of(slot));
+        Thread.sleep(RETRY_MS);
+    }
+
+    /** Returns to a checkpoint before the steps that an owner has lost. */
+    private void goBack(Gap gap) throws CopyFailure, InterruptedException {
+        services.log().notice("An owner has lost changes of the followed server, which are sent again: " + gap.text());
+        if (progress.forgetAfter(gap.slot(), gap.position())) {
+            retry(gap.text(), waitMs);
+        } else if (moved != null) {
+            progress.lose(slotsBeside(gap.slot()));
+        } else {
+            throw new CopyFailure("an owner has lost changes that are no longer known here: " + gap.text());
         }
     }
 
@@ -136,7 +150,7 @@ final class CopySteps {
         Place place = from;
         if (place.stage() == Stage.CLEAR) {
             for (int slot : progress.slots().toArray()) {
-                owners.of(slot).clear(slot, progress.term(slot));
+                owners.of(slot).clear(slot, progress.copyNumber(slot));
             }
             place = new Place(Stage.SNAPSHOT, 0, 0, from.offset());
             confirm(place, owners);
@@ -152,7 +166,7 @@ final class CopySteps {
             moved.drop(progress);
         }
         for (Map.Entry<Integer, Long> step : progress.lastSteps(services.view().get()).entrySet()) {
-            owners.require(step.getKey(), progress.term(step.getKey()), step.getValue());
+            owners.require(step.getKey(), progress.copyNumber(step.getKey()), step.getValue());
         }
         if (target.isCluster() && moved == null) {
             results.find(owners.reading(target.home()));
@@ -164,8 +178,11 @@ final class CopySteps {
                     owners.flush();
                 }
                 progress.at(steps.place(), owners, !more);
+                if (progress.oldest().stage() == Stage.LOG) {
+                    copy.deleteTo(progress.oldest().offset());
+                }
                 if (moved != null) {
-                    more |= moved.look(steps, owners, progress);
+                    more |= moved.update(steps, owners, progress);
                 }
                 if (!more) {
                     news.await(IDLE_MS);
@@ -182,11 +199,6 @@ final class CopySteps {
             news.await(IDLE_MS);
             progress.at(place, owners, true);
         }
-    }
-
-    /** The oldest offset of the log that may be sent again. */
-    Place oldest() {
-        return progress.oldest();
     }
 
     // ---- any thread

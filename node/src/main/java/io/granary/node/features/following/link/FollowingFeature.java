@@ -6,6 +6,7 @@ import io.granary.node.features.following.FollowCommands;
 import io.granary.node.features.following.FollowedCommand;
 import io.granary.node.features.following.Following;
 import io.granary.node.features.following.PlanChanges;
+import io.granary.persistence.disk.Disk;
 import io.granary.slots.command.Command;
 import java.util.List;
 
@@ -18,12 +19,12 @@ public final class FollowingFeature implements NodeFeature {
     private final Runner runner;
     private final FollowCommands commands;
 
-    public FollowingFeature(boolean clustered, Following following, FollowedCommand followed, LinkServices services) {
+    public FollowingFeature(boolean clustered, Following following, FollowedCommand followed, LinkServices services, Disk disk) {
         this.clustered = clustered;
         this.following = following;
         this.services = services;
         PlanChanges plans = new PlanChanges(following, services.view(), services.nodes(), services.clock());
-        runner = new Runner(services, services.configuration().directory().resolve("following"), following::inForce, plans::end);
+        runner = new Runner(services, disk, services.configuration().directory().resolve("following"), following::inForce, plans::end);
         commands = new FollowCommands(clustered, following, plans, followed, new LinkReports(following::plan, runner, services)::run);
     }
 

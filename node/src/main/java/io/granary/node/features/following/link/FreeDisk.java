@@ -3,7 +3,6 @@ package io.granary.node.features.following.link;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -11,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /** Keeps a part of the disk free for the node's own files. The thread that receives waits until there is room again. */
 final class FreeDisk {
 
-    /** The disk is looked at each time that so many bytes have arrived. */
-    private static final long LOOK_BYTES = 16 << 20;
+    /** The disk is checked each time that so many bytes have arrived. */
+    private static final long CHECK_BYTES = 16 << 20;
     private static final long FREE_BYTES_MAX = 1L << 30;
     private static final int FREE_PARTS = 20;
     private static final long PAUSE_MS = 200;
@@ -20,11 +19,11 @@ final class FreeDisk {
     private final FileStore disk;
     private final BooleanSupplier closed;
     private final Consumer<@Nullable String> problem;
-    private long left = LOOK_BYTES;
+    private long left = CHECK_BYTES;
 
     /** @param problem gets the reason of a wait, and null when it has ended */
-    FreeDisk(Path folder, BooleanSupplier closed, Consumer<@Nullable String> problem) throws IOException {
-        disk = Files.getFileStore(folder);
+    FreeDisk(Folder folder, BooleanSupplier closed, Consumer<@Nullable String> problem) throws IOException {
+        disk = Files.getFileStore(folder.path());
         this.closed = closed;
         this.problem = problem;
     }
@@ -35,7 +34,7 @@ final class FreeDisk {
         if (left > 0) {
             return;
         }
-        left = LOOK_BYTES;
+        left = CHECK_BYTES;
         boolean waits = isNearlyFull();
         if (waits) {
             problem.accept("the disk of this node is nearly full");

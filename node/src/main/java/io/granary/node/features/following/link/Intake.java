@@ -11,14 +11,13 @@ import io.granary.resp.RequestEncoder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the snapshot and the replication log of a source as its replica does, and writes them to files as fast as they arrive. If the
- * connection fails, it continues where the log ends. If the source no longer has the missing part, a new copy begins.
+ * Receives the snapshot and the replication log of an upstream as its replica does, and writes them to files as fast as they arrive. If the
+ * connection fails, it continues where the log ends. If the upstream no longer has the missing part, a new copy begins.
  */
 final class Intake implements AutoCloseable {
 
@@ -26,8 +25,8 @@ final class Intake implements AutoCloseable {
     private static final int PIECE_BYTES = 256 * 1024;
     private static final long RETRY_MS = 1000;
     /**
-     * The port that INFO of the source shows. A real one would let Sentinel and clients take this node for a replica, and let the runner look
-     * for the next primary of the source at this node.
+     * The port that INFO of the upstream shows. A real one would let Sentinel and clients take this node for a replica, and let the runner
+     * search for the next primary of the upstream at this node.
      */
     private static final int NO_PORT = 0;
     private static final byte[] NEWLINE = {'\n'};
@@ -40,13 +39,13 @@ final class Intake implements AutoCloseable {
     private final FollowPlan plan;
     private final LinkServices services;
     private final NewCopies copies;
-    private final SourceServers servers;
-    private final Path folder;
+    private final UpstreamServers servers;
+    private final Folder folder;
     private final Lag lag;
     private final Thread thread;
     private volatile @Nullable Copy copy;
     private volatile @Nullable ByteConnection connection;
-    /** Whether the source has answered PSYNC. Redis begins a snapshot only when a waiting replica has been silent for some seconds. */
+    /** Whether the upstream has answered PSYNC. Redis begins a snapshot only when a waiting replica has been silent for some seconds. */
     private volatile boolean greeted;
     private volatile boolean streams;
     private volatile @Nullable String problem;
@@ -54,26 +53,26 @@ final class Intake implements AutoCloseable {
     private volatile long newCopyWaitMs;
     private volatile String newCopyReason = "";
     private volatile boolean closed;
-    /** Whether the source is being asked for its replicas and the end of its log. */
-    private volatile boolean looks;
+    /** Whether the upstream is being asked for its replicas and the end of its log. */
+    private volatile boolean polling;
 
     /**
      * @param folder where the copies are
-     * @param known the copy to continue; null for a new one
-     * @param lag learns where the log of the source ends
+     * @param lag learns where the log of the upstream ends
      */
-    Intake(FollowPlan plan, SourceServers servers, LinkServices services, Path folder, @Nullable Copy known, NewCopies copies, Lag lag) {
+    Intake(FollowPlan plan, UpstreamServers servers, LinkServices services, Folder folder, NewCopies copies, Lag lag) {
         this.lag = lag;
         this.folder = folder;
         this.servers = servers;
         this.plan = plan;
         this.services = services;
         this.copies = copies;
-        copy = known;
         thread = Thread.ofPlatform().daemon().name("follow-intake").unstarted(this::run);
     }
 
-    void start() {
+    /** @param known the copy to continue; null for a new one */
+    void start(@Nullable Copy known) {
+        copy = known;
         thread.start();
     }
 
@@ -115,11 +114,12 @@ final class Intake implements AutoCloseable {
         Copy known = copy;
         boolean continues = known != null && known.isContinuable();
         InetSocketAddress address = servers.find(continues && known != null ? known.id() : null).address();
-        try (ByteConnection source = services.nodes().openBytes(address, plan.tls())) {
+        try (ByteConnection upstream = services.nodes().openBytes(address, plan.tls())) {
             greeted = false;
-            connection = source;
+            connection = upstream;
             long askedNanos = services.clock().nanos();
-            Step answer = greet(source, continues && known != null ? new Wish(known.id(), known.log().end() + 1, false) : new Wish(null, -1, false));
+            Step answer = greet(upstream, continues && known != null ? new Wish(known.id(), known.log().end() + 1, false)
+                    : new Wish(null, -1, false));
             greeted = true;
             Copy present;
             if (answer instanceof Step.FullSync(String id, long offset)) {
@@ -128,7 +128,7 @@ final class Intake implements AutoCloseable {
                 copy = present;
                 problem = null;
                 Thread.ofVirtual().name("follow-keys").start(() -> present.keysTotal(servers.keys()));
-                receiveSnapshot(source, present);
+                receiveSnapshot(upstream, present);
             } else {
                 present = Objects.requireNonNull(known);
                 if (answer instanceof Step.Continue(String id) && id != null) {
@@ -142,20 +142,20 @@ final class Intake implements AutoCloseable {
             }
             problem = null;
             streams = true;
-            receiveLog(source, present);
+            receiveLog(upstream, present);
         }
     }
 
     /** Speaks as a replica does, up to the answer to PSYNC. */
-    private Step greet(ByteConnection source, Wish wish) throws IOException {
+    private Step greet(ByteConnection upstream, Wish wish) throws IOException {
         Login login = new Login(plan.username(), plan.password());
         Handshake handshake = new Handshake(new Introduction(login, NO_PORT, ""), wish);
-        introduce(source, login);
-        source.send(handshake.opening());
+        introduce(upstream, login);
+        upstream.send(handshake.opening());
         while (true) {
-            Step step = handshake.answered(source.line(LINE_BYTES_MAX));
+            Step step = handshake.answered(upstream.line(LINE_BYTES_MAX));
             switch (step) {
-                case Step.Send(byte[] requests) -> source.send(requests);
+                case Step.Send(byte[] requests) -> upstream.send(requests);
                 case Step.Wait _ -> { }
                 case Step.Retry(String reason) -> throw new IOException(reason);
                 case Step.Refuse(String reason) -> throw new IOException(reason);
@@ -167,32 +167,32 @@ final class Intake implements AutoCloseable {
     }
 
     /** Asks a node of Granary not to count this connection as a replica, as for backups. Other servers answer with an error. */
-    private static void introduce(ByteConnection source, Login login) throws IOException {
+    private static void introduce(ByteConnection upstream, Login login) throws IOException {
         if (!login.isEmpty()) {
-            source.send(login.request());
-            source.line(LINE_BYTES_MAX);
+            upstream.send(login.request());
+            upstream.line(LINE_BYTES_MAX);
         }
-        source.send(RequestEncoder.encode("REPLCONF", "backup", "1"));
-        source.line(LINE_BYTES_MAX);
+        upstream.send(RequestEncoder.encode("REPLCONF", "backup", "1"));
+        upstream.line(LINE_BYTES_MAX);
     }
 
-    private void receiveSnapshot(ByteConnection source, Copy present) throws IOException {
+    private void receiveSnapshot(ByteConnection upstream, Copy present) throws IOException {
         ReceivedSnapshot snapshot = Objects.requireNonNull(present.snapshot());
-        String announcement = source.line(LINE_BYTES_MAX);
+        String announcement = upstream.line(LINE_BYTES_MAX);
         while (announcement.isEmpty()) {
-            announcement = source.line(LINE_BYTES_MAX);
+            announcement = upstream.line(LINE_BYTES_MAX);
         }
         services.log().notice("Copying the data of " + name() + " at offset " + present.log().end());
-        snapshot.receive(announcement, source, disk());
+        snapshot.receive(announcement, upstream, disk());
         present.snapshotArrived();
     }
 
-    private void receiveLog(ByteConnection source, Copy present) throws IOException {
+    private void receiveLog(ByteConnection upstream, Copy present) throws IOException {
         acknowledge();
         ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
         FreeDisk disk = disk();
         while (!closed) {
-            disk.await(source.read(piece.clear()));
+            disk.await(upstream.read(piece.clear()));
             present.log().append(piece.flip());
         }
     }
@@ -203,11 +203,11 @@ final class Intake implements AutoCloseable {
 
     // ---- any thread
 
-    /** Tells the source that the connection is alive, and ends a connection that is silent for too long. Called once a second. */
+    /** Tells the upstream that the connection is alive, and ends a connection that is silent for too long. Called once a second. */
     void tick() {
-        if (greeted && !looks) {
-            looks = true;
-            Thread.ofVirtual().name("follow-servers").start(this::look);
+        if (greeted && !polling) {
+            polling = true;
+            Thread.ofVirtual().name("follow-servers").start(this::poll);
         }
         ByteConnection open = connection;
         if (open == null || !open.isOpen()) {
@@ -221,15 +221,15 @@ final class Intake implements AutoCloseable {
         acknowledge();
     }
 
-    private void look() {
+    private void poll() {
         Copy present = copy;
         long askedNanos = services.clock().nanos();
-        long offset = servers.look();
+        long offset = servers.poll();
         if (present != null && offset >= 0) {
             present.earlierRunnersEnded(offset);
             lag.told(offset, askedNanos);
         }
-        looks = false;
+        polling = false;
     }
 
     private void acknowledge() {
@@ -244,7 +244,7 @@ final class Intake implements AutoCloseable {
         }
     }
 
-    /** Gives up the present copy. The source is asked for a new snapshot after some time. */
+    /** Gives up the present copy. The upstream is asked for a new snapshot after some time. */
     void renew(long waitMs, String reason) {
         newCopyReason = reason;
         newCopyWaitMs = waitMs;
@@ -258,12 +258,12 @@ final class Intake implements AutoCloseable {
         return servers.present().toString();
     }
 
-    /** Whether the log of the source arrives at this moment. */
+    /** Whether the log of the upstream arrives at this moment. */
     boolean streams() {
         return streams;
     }
 
-    /** Why nothing arrives from the source; null if something does. */
+    /** Why nothing arrives from the upstream; null if something does. */
     @Nullable String problem() {
         return problem;
     }

@@ -1,10 +1,10 @@
 package io.granary.node.features.following.link;
 
+import io.granary.persistence.disk.Replacement;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,18 +16,18 @@ import org.jspecify.annotations.Nullable;
  *
  * @param machine names this run of the machine
  * @param runner names the runner that has received the files
- * @param term the number of the copy
- * @param id the replication ID of the source at the end of the log
+ * @param copyNumber the number of the copy
+ * @param id the replication ID of the upstream at the end of the log
  * @param snapshotBytes the length of the snapshot; 0 as long as it has not arrived
  */
-record Journal(String machine, String runner, long term, String id, long snapshotBytes) {
+record Journal(String machine, String runner, long copyNumber, String id, long snapshotBytes) {
 
     private static final String NAME = "journal";
     private static final Path MACHINE = Path.of("/proc/sys/kernel/random/boot_id");
     private static final int LINES = 5;
 
-    static Journal of(String runner, long term, String id, long snapshotBytes) {
-        return new Journal(presentMachine(), runner, term, id, snapshotBytes);
+    static Journal of(String runner, long copyNumber, String id, long snapshotBytes) {
+        return new Journal(presentMachine(), runner, copyNumber, id, snapshotBytes);
     }
 
     /** The run of this machine; empty if the system does not tell it. */
@@ -39,16 +39,18 @@ record Journal(String machine, String runner, long term, String id, long snapsho
         }
     }
 
-    void write(Path folder) throws IOException {
-        Path next = folder.resolve(NAME + ".new");
-        Files.write(next, List.of(machine, runner, Long.toString(term), id, Long.toString(snapshotBytes)), StandardCharsets.US_ASCII);
-        Files.move(next, folder.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
+    void write(Folder folder) throws IOException {
+        String lines = String.join("\n", machine, runner, Long.toString(copyNumber), id, Long.toString(snapshotBytes)) + "\n";
+        try (Replacement next = new Replacement(folder.disk(), folder.file(NAME + ".new"), folder.file(NAME), 0)) {
+            next.write(StandardCharsets.US_ASCII.encode(lines));
+            next.commit();
+        }
     }
 
     /** The journal of a folder; null if there is none, or if its files may be damaged. */
-    static @Nullable Journal read(Path folder) {
+    static @Nullable Journal read(Folder folder) {
         try {
-            List<String> lines = Files.readAllLines(folder.resolve(NAME), StandardCharsets.US_ASCII);
+            List<String> lines = new String(folder.disk().read(folder.file(NAME)), StandardCharsets.US_ASCII).lines().toList();
             if (lines.size() != LINES || lines.getFirst().isEmpty() || !lines.getFirst().equals(presentMachine())) {
                 return null;
             }

@@ -4,9 +4,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the owners are behind the source. As long as the log arrives without a break, this is the time from the arrival of a change at this
- * node until the owners have it. After a break, changes arrive that are old already. So this node asks the source once a second where its log
- * ends, and remembers the last such moment whose changes the owners have.
+ * How far the owners are behind the upstream. As long as the log arrives without a break, this is the time from the arrival of a change at
+ * this node until the owners have it. After a break, changes arrive that are old already. So this node asks the upstream once a second
+ * where its log ends, and remembers the last such moment whose changes the owners have.
  */
 final class Lag {
 
@@ -21,7 +21,7 @@ final class Lag {
     /** How long the owners took to get to the last such end. */
     private long lastNanos;
 
-    /** Where the log of the source ended at a moment. */
+    /** Where the log of the upstream ended at a moment. */
     private record Moment(long offset, long nanos) {}
 
     /** The last moment whose changes the owners have. */
@@ -30,7 +30,7 @@ final class Lag {
     private @Nullable Moment next;
     private @Nullable Moment latest;
 
-    /** The source has said where its log ended when it was asked. */
+    /** The upstream has said where its log ended when it was asked. */
     synchronized void told(long end, long askedNanos) {
         latest = new Moment(end, askedNanos);
         next = next == null ? latest : next;
@@ -42,7 +42,7 @@ final class Lag {
      * @param arrived the end of the log that has arrived
      * @param confirmed the offset up to which the owners have everything
      */
-    synchronized void look(long arrived, long confirmed, long nowNanos) {
+    synchronized void measure(long arrived, long confirmed, long nowNanos) {
         if (confirmed >= offset) {
             lastNanos = offset == 0 ? 0 : nowNanos - sinceNanos;
             offset = arrived;
@@ -62,9 +62,9 @@ final class Lag {
         if (complete == null) {
             return UNKNOWN;
         }
-        long behind = nowNanos - complete.nanos();
-        if (behind > BREAK_NANOS) {
-            return TimeUnit.NANOSECONDS.toMillis(behind);
+        long ageNanos = nowNanos - complete.nanos();
+        if (ageNanos > BREAK_NANOS) {
+            return TimeUnit.NANOSECONDS.toMillis(ageNanos);
         }
         long open = confirmed < offset ? nowNanos - sinceNanos : 0;
         return confirmed >= arrived ? 0 : TimeUnit.NANOSECONDS.toMillis(Math.max(open, lastNanos));

@@ -21,12 +21,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What operators and tools ask the runner: CLUSTER FOLLOW STATUS, REACHED and TAKEOVER. Another node asks the runner, and passes on its answer.
+ * What operators and tools ask the runner: CLUSTER FOLLOW STATUS, REACHED and TAKEOVER. Another node asks the runner, and passes on its
+ * answer.
  *
  * <pre>
  * CLUSTER FOLLOW STATUS [HERE]                    a JSON document; with HERE only of this node
- * CLUSTER FOLLOW REACHED link offset [HERE]       1 if the cluster has everything up to this offset of the source
- * CLUSTER FOLLOW TAKEOVER [HERE]                  moves the writes of clients from the source to the cluster: a JSON document
+ * CLUSTER FOLLOW REACHED link offset [HERE]       1 if the cluster has everything up to this offset of the upstream
+ * CLUSTER FOLLOW TAKEOVER [HERE]                  moves the writes of clients from the upstream to the cluster: a JSON document
  * </pre>
  */
 public final class LinkReports {
@@ -86,7 +87,7 @@ public final class LinkReports {
             return new Json().put("phase", "none").toString();
         }
         List<LinkStatus> links = runner.links().stream().map(Link::status).toList();
-        // the link that is least far; without links, no node is connected to the source
+        // the link that is least far; without links, no node is connected to the upstream
         String phase = latest.hasEnded() ? "ended"
                 : links.stream().map(LinkStatus::phase).min(Comparator.naturalOrder()).map(LinkStatus.Phase::text).orElse("stopped");
         NodeView myself = services.view().get().myself();

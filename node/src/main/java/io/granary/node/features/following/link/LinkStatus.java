@@ -8,22 +8,22 @@ import org.jspecify.annotations.Nullable;
  * How far a link is at one moment.
  *
  * @param link the name of the link
- * @param source the address of the server that this node receives from
+ * @param upstream the address of the server that this node receives from
  * @param phase what the link does
  * @param keys the keys of the snapshot that were sent
  * @param keysTotal about how many keys the snapshot has; -1 if that is not known
  * @param bytes the bytes of the snapshot that have arrived
- * @param bytesTotal the length of the snapshot; 0 if the source has not told it
- * @param bytesPerSecond what arrives from the source
- * @param offset the offset of the source up to which the owners have everything; -1 while the snapshot is copied
- * @param sourceOffset the end of the source's log, as far as it is known here
+ * @param bytesTotal the length of the snapshot; 0 if the upstream has not told it
+ * @param bytesPerSecond what arrives from the upstream
+ * @param offset the offset of the upstream up to which the owners have everything; -1 while the snapshot is copied
+ * @param upstreamOffset the end of the upstream's log, as far as it is known here
  * @param problem why the link stands still, or null
  * @param newCopies how often this node had to copy all keys again
  * @param newCopyReason why it had to do so the last time, or null
  */
 record LinkStatus(
-        String link, String source, Phase phase, long keys, long keysTotal, long bytes, long bytesTotal, long bytesPerSecond, long offset,
-        long sourceOffset, long lagMs, @Nullable String problem, int newCopies, @Nullable String newCopyReason) {
+        String link, String upstream, Phase phase, long keys, long keysTotal, long bytes, long bytesTotal, long bytesPerSecond, long offset,
+        long upstreamOffset, long lagMs, @Nullable String problem, int newCopies, @Nullable String newCopyReason) {
 
     private static final long UNKNOWN = -1;
 
@@ -42,7 +42,7 @@ record LinkStatus(
     String json(NodeView runner) {
         return new Json()
                 .put("link", link)
-                .put("source", source)
+                .put("source", upstream)
                 .put("runner", runner.address())
                 .put("phase", phase.text())
                 .put("keys", keys)
@@ -51,7 +51,7 @@ record LinkStatus(
                 .put("bytesTotal", bytesTotal == 0 ? UNKNOWN : bytesTotal)
                 .put("bytesPerSecond", bytesPerSecond)
                 .put("offset", offset)
-                .put("sourceOffset", sourceOffset)
+                .put("sourceOffset", upstreamOffset)
                 .put("lagMs", phase == Phase.FOLLOWING ? lagMs : UNKNOWN)
                 .put("problem", problem)
                 .put("newCopies", newCopies)

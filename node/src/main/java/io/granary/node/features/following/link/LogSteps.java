@@ -19,8 +19,8 @@ import java.lang.foreign.MemorySegment;
 import java.util.Set;
 
 /**
- * Sends the replication log of a source to the owners of its keys. A request or transaction whose keys lie in one slot goes there as it is.
- * Others are divided ({@link SlotParts}), or calculated ({@link ManySlots}).
+ * Sends the replication log of an upstream to the owners of its keys. A request or transaction whose keys lie in one slot goes there as it
+ * is. Others are divided ({@link SlotParts}), or calculated ({@link ManySlots}).
  */
 final class LogSteps implements AutoCloseable {
 
@@ -48,7 +48,7 @@ final class LogSteps implements AutoCloseable {
 
     private Arena arena = Arena.ofConfined();
     private MemorySegment buffer = arena.allocate(BUFFER_BYTES);
-    /** The offset of the source at the beginning of the buffer. */
+    /** The offset of the upstream at the beginning of the buffer. */
     private long base;
     private int filled;
     /** The beginning of the first unit that is not sent yet. */
@@ -82,7 +82,7 @@ final class LogSteps implements AutoCloseable {
         database = from.database();
     }
 
-    /** The point behind the last complete unit. */
+    /** The point after the last complete unit. */
     Place place() {
         return Place.inLog(base + unit, database);
     }
@@ -91,7 +91,7 @@ final class LogSteps implements AutoCloseable {
      * Sends a part of what has arrived: so much that it takes little time. Then the caller learns how far the owners are. Returns false if
      * nothing is left.
      *
-     * @param limit the offset behind which no unit begins
+     * @param limit the offset after which no unit begins
      */
     boolean step(ReceivedLog log, long limit) throws IOException, CopyFailure {
         int read = log.read(base + filled, buffer.asSlice(filled).asByteBuffer());
@@ -162,7 +162,7 @@ final class LogSteps implements AutoCloseable {
         Command<NodeCall> command = table.find(request);
         SlotSet trimmed = target.isPart() ? SlotTrim.slots(request) : null;
         if (trimmed != null) {
-            // the slots have moved away, or a client has emptied them. If they still belong to this source, they are copied again
+            // the slots have moved away, or a client has emptied them. If they still belong to this upstream, they are copied again
             trimmed.forEach(progress::drop);
             plain = false;
         } else if (command == null || !command.accepts(request.count())) {
@@ -211,7 +211,7 @@ final class LogSteps implements AutoCloseable {
         }
         long position = position();
         Outlet owner = owners.of(toSlot);
-        owner.begin(toSlot, database, progress.term(toSlot), progress.previous(toSlot), position);
+        owner.begin(toSlot, database, progress.copyNumber(toSlot), progress.previous(toSlot), position);
         owner.write(buffer, from, decoded - from);
         progress.sent(toSlot, position);
     }
@@ -247,7 +247,8 @@ final class LogSteps implements AutoCloseable {
             if (command.name().startsWith("FUNCTION ")) {
                 functions.repeat(request);
             } else if (!command.name().startsWith("SCRIPT ")) {
-                throw new CopyFailure("the source sends scripts instead of their changes; from Redis 5 on, CONFIG SET lua-replicate-commands yes changes this there");
+                throw new CopyFailure("the source sends scripts instead of their changes; from Redis 5 on, "
+                        + "CONFIG SET lua-replicate-commands yes changes this there");
             }
         } else if (NO_CHANGES.contains(command.fullName()) || !command.is(CommandFlag.WRITE) || leftOut.hasCommand(request)) {
             return;

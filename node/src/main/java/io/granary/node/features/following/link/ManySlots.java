@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Repeats commands of the source whose keys lie in several slots, such as RENAME and SUNIONSTORE. No owner can run them.
+ * Repeats commands of the upstream whose keys lie in several slots, such as RENAME and SUNIONSTORE. No owner can run them.
  *
  * <pre>
  * 1. wait until the owners have all earlier steps
@@ -76,7 +76,10 @@ final class ManySlots implements AutoCloseable {
         home = target.home();
     }
 
-    /** Whether a command needs more than the selected database of the slots of its keys. So no owner can run it, even if there is only one slot. */
+    /**
+     * Whether a command needs more than the selected database of the slots of its keys. So no owner can run it, even if there is only one
+     * slot.
+     */
     static boolean exceedsSlots(Request request, Command<NodeCall> command) {
         return changesOtherDatabase(request, command) || SortPatterns.areIn(request, command);
     }
@@ -94,8 +97,8 @@ final class ManySlots implements AutoCloseable {
     }
 
     /**
-     * Adds the changes of a command to the parts of their slots. All earlier steps were written to the owners. Returns whether this has taken
-     * long.
+     * Adds the changes of a command to the parts of their slots. All earlier steps were written to the owners. Returns whether this has
+     * taken long.
      *
      * @param from where the command begins in the log
      * @param position that of its step

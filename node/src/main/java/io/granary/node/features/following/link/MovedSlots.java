@@ -1,9 +1,9 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.FollowPlan;
-import io.granary.node.features.following.link.SourceSlots.Content;
-import io.granary.node.features.following.link.SourceSlots.Question;
-import io.granary.node.features.following.link.SourceSlots.Value;
+import io.granary.node.features.following.link.UpstreamSlots.Content;
+import io.granary.node.features.following.link.UpstreamSlots.Question;
+import io.granary.node.features.following.link.UpstreamSlots.Value;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
@@ -14,19 +14,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the slots that move between the primaries of the source. The link of the former owner drops a slot. The link of the new owner
+ * Follows the slots that move between the primaries of the upstream. The link of the former owner drops a slot. The link of the new owner
  * copies it, and goes on with the log:
  *
  * <pre>
- * 1. read the slot from the source, together with the offset ({@link SourceSlots})
+ * 1. read the slot from the upstream, together with the offset ({@link UpstreamSlots})
  * 2. send the log up to this offset, without the slot
- * 3. empty the slot for a copy with a new term, and send its keys
- * 4. send the log behind the offset, with the slot
+ * 3. empty the slot for a copy with a new number, and send its keys
+ * 4. send the log after the offset, with the slot
  * </pre>
  *
- * <p>WHY THIS IS EXACT. The log of a primary has all changes of the keys that it stores, also those that a slot move makes. So the copy at one
- * offset and the log behind it always give the slot as this primary has it. It does not matter when the runner learns of a move, and
- * whether it learns of each. The term decides between two links that send changes of the same slot: the owner refuses the older copy.
+ * <p>WHY THIS IS EXACT. The log of a primary has all changes of the keys that it stores, also those that a slot move makes. So the copy at
+ * one offset and the log after it always give the slot as this primary has it. It does not matter when the runner learns of a move, and
+ * whether it learns of each. The copy number decides between two links that send changes of the same slot: the owner refuses the older
+ * copy.
  *
  * <p>For one thread.
  */
@@ -40,9 +41,9 @@ final class MovedSlots implements AutoCloseable {
     private static final int WAITS_MAX = 50;
 
     private final FollowPlan plan;
-    private final SourceServers servers;
+    private final UpstreamServers servers;
     private final Supplier<SlotSet> owned;
-    private final Terms terms;
+    private final CopyNumbers copyNumbers;
     private final Copy copy;
     private final Signal news;
     private final LinkServices services;
@@ -59,11 +60,12 @@ final class MovedSlots implements AutoCloseable {
      * @param owned the slots that the primary owns at present
      */
     MovedSlots(
-            FollowPlan plan, SourceServers servers, Supplier<SlotSet> owned, Terms terms, Copy copy, Signal news, LinkServices services) {
+            FollowPlan plan, UpstreamServers servers, Supplier<SlotSet> owned, CopyNumbers copyNumbers, Copy copy, Signal news,
+            LinkServices services) {
         this.plan = plan;
         this.servers = servers;
         this.owned = owned;
-        this.terms = terms;
+        this.copyNumbers = copyNumbers;
         this.copy = copy;
         this.news = news;
         this.services = services;
@@ -72,10 +74,10 @@ final class MovedSlots implements AutoCloseable {
     }
 
     /**
-     * Drops the slots that have moved away, and copies some of those that have come. Called between two units of the log. Returns whether it
-     * has copied any.
+     * Drops the slots that have moved away, and copies some of those that have come. Called between two units of the log. Returns whether
+     * it has copied any.
      */
-    boolean look(LogSteps log, Owners owners, Progress progress) throws IOException, CopyFailure, InterruptedException {
+    boolean update(LogSteps log, Owners owners, Progress progress) throws IOException, CopyFailure, InterruptedException {
         SlotSet wanted = owned.get();
         SlotSet present = progress.slots();
         if (present.equals(wanted)) {
@@ -102,18 +104,18 @@ final class MovedSlots implements AutoCloseable {
 
     private boolean copy(SlotSet missing, LogSteps log, Owners owners, Progress progress)
             throws IOException, CopyFailure, InterruptedException {
-        SourceSlots source = read(() -> new SourceSlots(servers.present(), plan, services));
-        if (source == null) {
+        UpstreamSlots upstream = read(() -> new UpstreamSlots(servers.present(), plan, services));
+        if (upstream == null) {
             return false;
         }
         boolean copied = false;
-        try (source) {
+        try (upstream) {
             List<Integer> some = missing.toBitSet().stream().limit(SLOTS_AT_ONCE).boxed().toList();
-            List<Question> questions = read(() -> source.ask(some));
+            List<Question> questions = read(() -> upstream.ask(some));
             for (Question question : questions == null ? List.<Question>of() : questions) {
-                Content content = read(() -> source.answer(question));
+                Content content = read(() -> upstream.answer(question));
                 if (content == null) {
-                    wait(question, source.reason());
+                    wait(question, upstream.reason());
                 } else if (reach(content, log, owners, progress)) {
                     waits = 0;
                     copied = true;
@@ -124,16 +126,16 @@ final class MovedSlots implements AutoCloseable {
         return copied;
     }
 
-    /** A step that reads from the source. */
+    /** A step that reads from the upstream. */
     private interface Reading<T> {
         @Nullable T read() throws IOException;
     }
 
-    /** Reads from the source. If it fails, the owners of the slots have nothing to do with it, and this tries again later. */
+    /** Reads from the upstream. If it fails, the owners of the slots have nothing to do with it, and this tries again later. */
     private <T> @Nullable T read(Reading<T> reading) throws CopyFailure {
         try {
             return reading.read();
-        } catch (SourceSlots.TooLarge slot) {
+        } catch (UpstreamSlots.TooLarge slot) {
             throw new CopyFailure(slot.getMessage() + ", so it cannot be copied alone");
         } catch (IOException failure) {
             problem = "a slot that has moved waits: " + failure.getMessage();
@@ -146,16 +148,17 @@ final class MovedSlots implements AutoCloseable {
             return;
         }
         problem = "slot " + question.slot() + " has moved, and waits: " + reason;
-        if (reason.equals(SourceSlots.BUSY) && ++waits > WAITS_MAX) {
+        if (reason.equals(UpstreamSlots.BUSY) && ++waits > WAITS_MAX) {
             throw new CopyFailure("slot " + question.slot() + " cannot be copied alone: " + reason);
         }
     }
 
     /**
-     * Sends the log up to the offset of a slot's content. Returns false if the source has failed over meanwhile: then the content may be that
-     * of a lost history.
+     * Sends the log up to the offset of a slot's content. Returns false if the upstream has failed over meanwhile: then the content may be
+     * that of a lost history.
      */
-    private boolean reach(Content content, LogSteps log, Owners owners, Progress progress) throws IOException, CopyFailure, InterruptedException {
+    private boolean reach(Content content, LogSteps log, Owners owners, Progress progress)
+            throws IOException, CopyFailure, InterruptedException {
         int idle = 0;
         while (log.place().offset() < content.offset() && !copy.isClosed() && idle < LOG_WAITS_MAX) {
             boolean more = log.step(copy.log(), content.offset());
@@ -174,9 +177,9 @@ final class MovedSlots implements AutoCloseable {
     }
 
     private void send(int slot, Content content, Owners owners, Progress progress) throws IOException {
-        long term = terms.next();
-        owners.of(slot).clear(slot, term);
-        progress.take(slot, term);
+        long copyNumber = copyNumbers.next();
+        owners.of(slot).clear(slot, copyNumber);
+        progress.take(slot, copyNumber);
         for (Value value : content.values()) {
             String module = DumpPayload.moduleType(MemorySegment.ofArray(value.payload()));
             if (module != null && leftOut.hasType(module)) {
@@ -189,18 +192,9 @@ final class MovedSlots implements AutoCloseable {
         parts.send(1, owners, progress);
     }
 
-    /**
-     * The owner of a slot has refused a step. If the slot has another copy by now, or only a part of its copy, it is copied again as long as it
-     * belongs to this source. Returns false for other refusals.
-     */
-    boolean refused(StepRefusal refusal, Progress progress) {
-        String[] words = refusal.text().split(" ");
-        boolean isLost = words.length > 2 && (words[0].equals("TERM") || words[0].equals("LOST") || words[0].equals("GAP") && words[2].equals("-1"));
-        if (isLost) {
-            terms.seen(words[0].equals("TERM") ? Long.parseLong(words[2]) : 0);
-            progress.lose(SlotSet.of(Integer.parseInt(words[1])));
-        }
-        return isLost;
+    /** Another link has begun a copy with this number. The next copies of this link get higher ones. */
+    void seen(long copyNumber) {
+        copyNumbers.seen(copyNumber);
     }
 
     /** Why a slot that has moved is not copied yet; null if none waits. From any thread. */

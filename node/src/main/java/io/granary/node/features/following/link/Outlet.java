@@ -1,6 +1,8 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.ReservedNames;
+import io.granary.node.features.following.StepException;
+import io.granary.node.features.following.StepRefusal;
 import io.granary.node.network.ByteConnection;
 import io.granary.resp.RequestEncoder;
 import io.netty.buffer.ByteBuf;
@@ -68,7 +70,7 @@ final class Outlet implements AutoCloseable {
                 }
             }
         } catch (IOException | NumberFormatException failure) {
-            refusal = StepRefusal.later(connection + ": " + failure.getMessage());
+            refusal = new StepRefusal.Later(connection + ": " + failure.getMessage());
         }
         news.raise();
         connection.close();
@@ -77,14 +79,14 @@ final class Outlet implements AutoCloseable {
     // ---- steps
 
     /** Deletes the keys of a slot, unless that was done for this copy before. */
-    void clear(int ofKeys, long term) throws IOException {
+    void clear(int ofKeys, long copyNumber) throws IOException {
         slot = ofKeys;
-        write(RequestEncoder.encode("CLUSTER", "FOLLOWED", "CLEAR", Integer.toString(ofKeys), Long.toString(term)));
+        write(RequestEncoder.encode("CLUSTER", "FOLLOWED", "CLEAR", Integer.toString(ofKeys), Long.toString(copyNumber)));
         sent++;
     }
 
     /** Begins a step. The caller appends one unit. */
-    void begin(int ofKeys, int inDatabase, long term, long previous, long position) throws IOException {
+    void begin(int ofKeys, int inDatabase, long copyNumber, long previous, long position) throws IOException {
         slot = ofKeys;
         if (inDatabase != database) {
             write(RequestEncoder.encode("SELECT", Integer.toString(inDatabase)));
@@ -92,7 +94,7 @@ final class Outlet implements AutoCloseable {
         }
         write(STEP);
         argument(ofKeys);
-        argument(term);
+        argument(copyNumber);
         argument(previous);
         argument(position);
         sent++;
@@ -158,10 +160,10 @@ final class Outlet implements AutoCloseable {
     }
 
     /** Throws an exception if the owner has refused a step, or the connection has failed. */
-    void check() throws StepRefusal {
+    void check() throws StepException {
         StepRefusal reason = refusal;
         if (reason != null) {
-            throw reason;
+            throw new StepException(reason);
         }
     }
 

@@ -3,6 +3,8 @@ package io.granary.node.features.following.link;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.node.features.following.StepException;
+import io.granary.node.features.following.StepRefusal;
 import io.granary.node.network.ByteConnection;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.SlotTags;
@@ -38,7 +40,7 @@ final class Owners implements AutoCloseable {
         }
     }
 
-    private static final long PATIENCE_MS = 1000;
+    private static final long POLL_MS = 1000;
     private static final SlotTags TAGS = new SlotTags();
 
     private final Supplier<ClusterView> view;
@@ -68,10 +70,10 @@ final class Owners implements AutoCloseable {
         return known;
     }
 
-    private NodeView owner(int slot) throws StepRefusal {
+    private NodeView owner(int slot) throws StepException {
         NodeView owner = view.get().owner(slot);
         if (owner == null) {
-            throw StepRefusal.later("CLUSTERDOWN slot " + slot + " has no owner");
+            throw new StepException(new StepRefusal.Later("CLUSTERDOWN slot " + slot + " has no owner"));
         }
         return owner;
     }
@@ -105,7 +107,7 @@ final class Owners implements AutoCloseable {
         try {
             while (!done.getAsBoolean()) {
                 check();
-                news.await(PATIENCE_MS);
+                news.await(POLL_MS);
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
@@ -114,9 +116,9 @@ final class Owners implements AutoCloseable {
     }
 
     /** Makes the owner of a slot refuse all further steps unless it has the one at this position. */
-    void require(int slot, long term, long position) throws IOException {
+    void require(int slot, long copyNumber, long position) throws IOException {
         Outlet owner = of(slot);
-        owner.begin(slot, 0, term, position, position);
+        owner.begin(slot, 0, copyNumber, position, position);
         // the owner leaves it out, because it has the position
         owner.write(RequestEncoder.encode("DEL", "{" + TAGS.of(slot) + "}"));
     }
@@ -136,7 +138,7 @@ final class Owners implements AutoCloseable {
     }
 
     /** Throws an exception if an owner has refused a step, or cannot be reached any more. */
-    void check() throws StepRefusal {
+    void check() throws StepException {
         for (Outlet outlet : outlets.values()) {
             outlet.check();
         }

@@ -5,8 +5,8 @@ package io.granary.node.features.following.link;
  *
  * @param stage which part of the copy comes next
  * @param batches the batches of the snapshot before this point
- * @param database the database that the source has selected
- * @param offset the offset of the source before this point
+ * @param database the database that the upstream has selected
+ * @param offset the offset of the upstream before this point
  */
 record Place(Stage stage, long batches, int database, long offset) {
 
@@ -15,11 +15,11 @@ record Place(Stage stage, long batches, int database, long offset) {
         /** The slots are emptied. */
         CLEAR,
         SNAPSHOT,
-        /** The replication log behind the snapshot. */
+        /** The replication log after the snapshot. */
         LOG
     }
 
-    /** The position of a step at an offset of the log: behind all steps of the snapshot. */
+    /** The position of a step at an offset of the log: after all steps of the snapshot. */
     private static final long FIRST_OF_LOG = 1L << 62;
 
     /** The position of the step with the unit that ends at an offset of the log. */

@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.gossip.ClusterView;
+import io.granary.node.features.following.StepException;
 import io.granary.node.system.Clock;
 import io.granary.slots.SlotSet;
 import java.util.ArrayDeque;
@@ -16,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>WHY EACH CHANGE IS DONE ONCE. All steps of a slot have growing positions, and each names the one before it. The owner stores the
  * position with the change, skips what it has, and refuses a step if an earlier one is missing. After any failure, the runner sends
- * everything behind the last checkpoint again. Then it names exactly the steps that the owners had confirmed at this checkpoint. So an owner
+ * everything after the last checkpoint again. Then it names exactly the steps that the owners had confirmed at this checkpoint. So an owner
  * that has lost some of them says so, and the runner goes back to an older checkpoint.
  *
- * <p>The link of a shard gets and loses slots as they move at the source. A slot that it gets has a copy of its own, with another term.
+ * <p>The link of a shard gets and loses slots as they move at the upstream. A slot that it gets has a copy of its own, with another number.
  */
 final class Progress {
 
@@ -36,39 +37,33 @@ final class Progress {
     /** Oldest first. Never empty. */
     private final Deque<Checkpoint> checkpoints = new ArrayDeque<>();
     private long[] previous;
-    private long[] terms;
-    /** Whether the terms have changed since the last checkpoint, which shares them otherwise. */
+    private long[] copyNumbers;
+    /** Whether the copy numbers have changed since the last checkpoint, which shares them otherwise. */
     private boolean changed;
-    private long[] latestTerms;
+    private long[] latestCopyNumbers;
     private @Nullable Checkpoint awaited;
     private Owners.@Nullable Mark mark;
     private @Nullable Place marked;
 
-    /**
-     * Begins at a place.
-     *
-     * @param terms the number of the copy of each slot; 0 if the link does not have the slot
-     * @param last the position of the last step of a slot, as far as it is known; 0 otherwise
-     * @param confirmed gets each new place up to which the owners have everything
-     */
-    Progress(Place start, long[] terms, long[] last, Clock clock, Consumer<Checkpoint> confirmed) {
+    /** @param confirmed gets each new checkpoint up to which the owners have everything */
+    Progress(Checkpoint start, Clock clock, Consumer<Checkpoint> confirmed) {
         this.clock = clock;
         this.confirmed = confirmed;
-        fromBeginning = start.stage() == Place.Stage.CLEAR;
-        previous = last.clone();
-        this.terms = terms.clone();
-        latestTerms = terms.clone();
-        checkpoints.add(new Checkpoint(start, latestTerms, previous.clone(), clock.nanos()));
+        fromBeginning = start.place().stage() == Place.Stage.CLEAR;
+        previous = start.previous().clone();
+        copyNumbers = start.copyNumbers().clone();
+        latestCopyNumbers = start.copyNumbers();
+        checkpoints.add(start);
     }
 
     /** Whether the link brings the changes of a slot. */
     boolean has(int slot) {
-        return terms[slot] != 0;
+        return copyNumbers[slot] != 0;
     }
 
     /** The number of the copy of a slot. */
-    long term(int slot) {
-        return terms[slot];
+    long copyNumber(int slot) {
+        return copyNumbers[slot];
     }
 
     /** The slots that the link has now. */
@@ -77,8 +72,8 @@ final class Progress {
     }
 
     /** The slot was emptied for a copy of its own. */
-    void take(int slot, long term) {
-        terms[slot] = term;
+    void take(int slot, long copyNumber) {
+        copyNumbers[slot] = copyNumber;
         previous[slot] = 0;
         changed = true;
         marked = null;
@@ -86,7 +81,7 @@ final class Progress {
 
     /** The link no longer brings the changes of a slot. */
     void drop(int slot) {
-        terms[slot] = 0;
+        copyNumbers[slot] = 0;
         previous[slot] = 0;
         changed = true;
         marked = null;
@@ -98,13 +93,13 @@ final class Progress {
         List<Checkpoint> all = List.copyOf(checkpoints);
         checkpoints.clear();
         for (Checkpoint each : all) {
-            long[] otherTerms = each.terms().clone();
+            long[] otherCopyNumbers = each.copyNumbers().clone();
             long[] otherSteps = each.previous().clone();
             lost.forEach(slot -> {
-                otherTerms[slot] = 0;
+                otherCopyNumbers[slot] = 0;
                 otherSteps[slot] = 0;
             });
-            checkpoints.add(new Checkpoint(each.place(), otherTerms, otherSteps, each.timeNanos()));
+            checkpoints.add(new Checkpoint(each.place(), otherCopyNumbers, otherSteps, each.timeNanos()));
         }
     }
 
@@ -137,8 +132,8 @@ final class Progress {
     Place rewind() {
         Checkpoint latest = checkpoints.getLast();
         previous = latest.previous().clone();
-        terms = latest.terms().clone();
-        latestTerms = latest.terms();
+        copyNumbers = latest.copyNumbers().clone();
+        latestCopyNumbers = latest.copyNumbers();
         changed = false;
         awaited = null;
         mark = null;
@@ -182,20 +177,20 @@ final class Progress {
      *
      * @param idle whether nothing more is to be sent at the moment, and everything was flushed
      */
-    void at(Place place, Owners owners, boolean idle) throws StepRefusal {
+    void at(Place place, Owners owners, boolean idle) throws StepException {
         owners.check();
-        look();
+        confirmIfDone();
         if (mark != null || place.equals(marked)) {
             return;
         }
         long now = clock.nanos();
         if (idle || now - checkpoints.getLast().timeNanos() > BUSY_NANOS) {
             marked = place;
-            awaited = new Checkpoint(place, changed ? terms.clone() : latestTerms, previous.clone(), now);
-            latestTerms = awaited.terms();
+            awaited = new Checkpoint(place, changed ? copyNumbers.clone() : latestCopyNumbers, previous.clone(), now);
+            latestCopyNumbers = awaited.copyNumbers();
             changed = false;
             mark = owners.mark();
-            look();
+            confirmIfDone();
         }
     }
 
@@ -204,7 +199,7 @@ final class Progress {
         return mark != null;
     }
 
-    private void look() {
+    private void confirmIfDone() {
         Owners.Mark open = mark;
         Checkpoint next = awaited;
         if (open == null || next == null || !open.isDone()) {

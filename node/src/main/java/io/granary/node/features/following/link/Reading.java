@@ -1,5 +1,7 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.features.following.StepException;
+import io.granary.node.features.following.StepRefusal;
 import io.granary.node.network.ByteConnection;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.packed.NativeBytes;
@@ -12,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A connection to one owner of slots, which reads values. They never lie on the heap. Several questions may be asked before the first answer
- * is read. For one thread.
+ * A connection to one owner of slots, which reads values. They never lie on the heap. Several questions may be asked before the first
+ * answer is read. For one thread.
  */
 final class Reading implements AutoCloseable {
 
@@ -92,7 +94,7 @@ final class Reading implements AutoCloseable {
     private long length(char type) throws IOException {
         String line = connection.line(LINE_BYTES_MAX);
         if (line.startsWith("-")) {
-            throw StepRefusal.of(line.substring(1));
+            throw new StepException(StepRefusal.of(line.substring(1)));
         }
         if (!line.matches("[:$*]-?\\d{1,18}|:\\d{19}") || line.charAt(0) != type) {
             throw new IOException("an owner of slots answers '" + line + "'");

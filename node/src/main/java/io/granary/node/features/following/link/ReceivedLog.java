@@ -1,166 +1,154 @@
 package io.granary.node.features.following.link;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.Iterator;
-import java.util.stream.Stream;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replication log of a source in files of this node, exactly as it arrives. One thread appends, another reads. The bytes of a file
- * begin behind the offset in its name. Files that are no longer needed are deleted.
+ * The replication log of an upstream in files of this node, exactly as it arrives. One thread appends, another reads. The bytes of a file
+ * begin after the offset in its name. Files that are no longer needed are deleted.
  */
 final class ReceivedLog implements AutoCloseable {
 
     private static final long FILE_BYTES_MAX = 64L << 20;
+    private static final int READ_BYTES_MAX = 128 * 1024;
     private static final String PREFIX = "log-";
 
-    /** A file with the log behind an offset. */
-    private record Part(long from, Path file, FileChannel channel) {}
-
-    private final Path folder;
+    private final Folder folder;
     private final Signal news;
-    /** Oldest first. */
-    private final Deque<Part> parts = new ArrayDeque<>();
+    /** The offsets in the names of the files. Never empty. */
+    private final NavigableSet<Long> starts;
+    @GuardedBy("this")
+    private Disk.OpenFile lastFile;
+    /** Whether a write has failed, and may have left bytes after the end. */
+    @GuardedBy("this")
+    private boolean torn;
     private volatile long end;
-    private boolean closed;
+    /** Once this is set, the next copy may have files with the same names. */
+    private volatile boolean closed;
 
-    private ReceivedLog(Path folder, Signal news) {
+    private ReceivedLog(Folder folder, List<Long> starts, Disk.OpenFile lastFile, long end, Signal news) {
         this.folder = folder;
+        this.starts = new ConcurrentSkipListSet<>(starts);
+        this.lastFile = lastFile;
+        this.end = end;
         this.news = news;
     }
 
     /**
-     * Begins behind an offset.
+     * Begins after an offset.
      *
      * @param news is raised when more of the log has arrived
      */
-    ReceivedLog(Path folder, long offset, Signal news) throws IOException {
-        this(folder, news);
-        end = offset;
-        addPart();
+    ReceivedLog(Folder folder, long offset, Signal news) throws IOException {
+        this(folder, List.of(offset), folder.disk().create(file(folder, offset)), offset, news);
     }
 
     /** Continues with the files of an earlier run of this node. Returns null if a part of the log is missing. */
-    static @Nullable ReceivedLog reopen(Path folder, Signal news) throws IOException {
-        ReceivedLog log = new ReceivedLog(folder, news);
-        try (Stream<Path> files = Files.list(folder)) {
-            for (long from : files.map(file -> String.valueOf(file.getFileName())).filter(name -> name.matches(PREFIX + "\\d{1,18}"))
-                    .mapToLong(name -> Long.parseLong(name.substring(PREFIX.length()))).sorted().toArray()) {
-                if (!log.parts.isEmpty() && from != log.end) {
-                    log.leave();
-                    return null;
-                }
-                Path file = folder.resolve(PREFIX + from);
-                FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
-                channel.position(channel.size());
-                log.parts.add(new Part(from, file, channel));
-                log.end = from + channel.size();
-            }
+    static @Nullable ReceivedLog reopen(Folder folder, Signal news) throws IOException {
+        List<Long> starts = folder.names().stream().filter(name -> name.matches(PREFIX + "\\d{1,18}"))
+                .map(name -> Long.valueOf(name.substring(PREFIX.length()))).sorted().toList();
+        if (starts.isEmpty()) {
+            return null;
         }
-        return log.parts.isEmpty() ? null : log;
+        long end = starts.getFirst();
+        for (long start : starts) {
+            if (start != end) {
+                return null;
+            }
+            end += folder.disk().size(file(folder, start));
+        }
+        return new ReceivedLog(folder, starts, folder.disk().append(file(folder, starts.getLast())), end, news);
     }
 
-    private synchronized void addPart() throws IOException {
-        if (closed) {
-            throw new IOException("the log was given up");
-        }
-        Path file = folder.resolve(PREFIX + end);
-        parts.add(new Part(end, file, FileChannel.open(
-                file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.READ, StandardOpenOption.WRITE)));
+    private static Path file(Folder folder, long start) {
+        return folder.file(PREFIX + start);
     }
 
     /** Appends what has arrived. For the thread that receives. */
-    void append(ByteBuffer bytes) throws IOException {
-        if (end - last().from() >= FILE_BYTES_MAX) {
-            addPart();
+    synchronized void append(ByteBuffer bytes) throws IOException {
+        requireOpen();
+        if (torn) {
+            lastFile.truncate(end - starts.last());
         }
-        FileChannel channel = last().channel();
+        if (end - starts.last() >= FILE_BYTES_MAX) {
+            Disk.OpenFile full = lastFile;
+            lastFile = folder.disk().create(file(folder, end));
+            starts.add(end);
+            full.close();
+        }
+        torn = true;
         while (bytes.hasRemaining()) {
-            end += channel.write(bytes);
+            end += lastFile.write(bytes);
         }
+        torn = false;
         news.raise();
     }
 
-    private synchronized Part last() {
-        return parts.getLast();
+    private void requireOpen() throws IOException {
+        if (closed) {
+            throw new IOException("the log was given up");
+        }
     }
 
-    /** The offset behind which the files begin. From any thread. */
-    synchronized long start() {
-        return parts.getFirst().from();
+    /** The offset after which the files begin. From any thread. */
+    long start() {
+        return starts.first();
     }
 
-    /** The offset of the source up to which the log has arrived. From any thread. */
+    /** The offset of the upstream up to which the log has arrived. From any thread. */
     long end() {
         return end;
     }
 
-    /** Whether the log behind an offset is still here, or will arrive. From any thread. */
-    synchronized boolean reaches(long offset) {
-        return offset >= parts.getFirst().from() && offset <= end;
+    /** Whether the log after an offset is still here, or will arrive. From any thread. */
+    boolean reaches(long offset) {
+        return offset >= start() && offset <= end;
     }
 
-    /** Reads bytes behind an offset. Returns their number, which is 0 if none have arrived. */
+    /** Reads bytes after an offset. Returns their number, which is 0 if none have arrived. */
     int read(long offset, ByteBuffer into) throws IOException {
-        if (offset >= end) {
+        int wanted = Math.clamp(end - offset, 0, Math.min(into.remaining(), READ_BYTES_MAX));
+        if (wanted == 0) {
             return 0;
         }
-        Part part = partWith(offset);
-        if (part == null) {
-            throw new IOException("the log behind offset " + offset + " was deleted");
+        Long start = starts.floor(offset);
+        if (start == null) {
+            throw new IOException("the log after offset " + offset + " was deleted");
         }
-        return Math.max(0, part.channel().read(into, offset - part.from()));
+        byte[] bytes = folder.disk().read(file(folder, start), offset - start, wanted);
+        requireOpen();
+        into.put(bytes);
+        return bytes.length;
     }
 
-    private synchronized @Nullable Part partWith(long offset) {
-        Iterator<Part> latestFirst = parts.descendingIterator();
-        while (latestFirst.hasNext()) {
-            Part part = latestFirst.next();
-            if (part.from() <= offset) {
-                return part;
-            }
-        }
-        return null;
-    }
-
-    /** Deletes files that only contain the log up to an offset. From any thread. */
+    /** Deletes files that only contain the log up to an offset. */
     synchronized void deleteTo(long offset) throws IOException {
-        while (parts.size() > 1) {
-            Part first = parts.removeFirst();
-            if (parts.getFirst().from() > offset) {
-                parts.addFirst(first);
-                return;
-            }
-            delete(first);
+        while (!closed && starts.headSet(offset, true).size() > 1) {
+            folder.disk().delete(file(folder, starts.removeFirst()));
         }
-    }
-
-    private static void delete(Part part) throws IOException {
-        part.channel().close();
-        Files.deleteIfExists(part.file());
     }
 
     /** Closes the files. The next run of this node may need them. */
     synchronized void leave() throws IOException {
         closed = true;
-        for (Part part : parts) {
-            part.channel().close();
-        }
+        lastFile.close();
     }
 
-    /** Deletes the files. */
+    /** Deletes the files, unless they were left or deleted before. */
     @Override
     public synchronized void close() throws IOException {
-        closed = true;
-        for (Part part : parts) {
-            delete(part);
+        if (!closed) {
+            leave();
+            for (long start : starts) {
+                folder.disk().delete(file(folder, start));
+            }
         }
     }
 }

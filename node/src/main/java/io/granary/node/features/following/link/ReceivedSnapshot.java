@@ -1,17 +1,15 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.network.ByteConnection;
+import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 
 /**
- * The file with the snapshot of a source. One thread receives it as fast as the source sends. Another thread reads it meanwhile, and
+ * The file with the snapshot of an upstream. One thread receives it as fast as the upstream sends. Another thread reads it meanwhile, and
  * waits for what has not arrived.
  */
 final class ReceivedSnapshot implements AutoCloseable {
@@ -20,27 +18,29 @@ final class ReceivedSnapshot implements AutoCloseable {
     private static final String STREAMED = "$EOF:";
     private static final int MARK_BYTES = 40;
 
+    private final Disk disk;
     private final Path file;
-    private final FileChannel channel;
+    private final Disk.OpenFile channel;
     private volatile long expected;
     private volatile long received;
     private boolean complete;
     private boolean closed;
+    private boolean deleted;
 
-    ReceivedSnapshot(Path file) throws IOException {
-        this(file, FileChannel.open(
-                file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.READ, StandardOpenOption.WRITE));
+    ReceivedSnapshot(Disk disk, Path file) throws IOException {
+        this(disk, file, disk.create(file));
     }
 
-    private ReceivedSnapshot(Path file, FileChannel channel) {
+    private ReceivedSnapshot(Disk disk, Path file, Disk.OpenFile channel) {
+        this.disk = disk;
         this.file = file;
         this.channel = channel;
     }
 
     /** The complete snapshot that an earlier run of this node has received. */
-    static ReceivedSnapshot reopen(Path file) throws IOException {
-        ReceivedSnapshot snapshot = new ReceivedSnapshot(file, FileChannel.open(file, StandardOpenOption.READ));
-        snapshot.expected = snapshot.channel.size();
+    static ReceivedSnapshot reopen(Disk disk, Path file) throws IOException {
+        ReceivedSnapshot snapshot = new ReceivedSnapshot(disk, file, disk.append(file));
+        snapshot.expected = disk.size(file);
         snapshot.received = snapshot.expected;
         snapshot.complete = true;
         return snapshot;
@@ -53,12 +53,12 @@ final class ReceivedSnapshot implements AutoCloseable {
      *
      * @param announcement the line before it: its length ({@code $<length>}), or the mark at its end ({@code $EOF:<40 characters>})
      */
-    void receive(String announcement, ByteConnection source, FreeDisk disk) throws IOException {
+    void receive(String announcement, ByteConnection upstream, FreeDisk room) throws IOException {
         if (announcement.startsWith(STREAMED) && announcement.length() == STREAMED.length() + MARK_BYTES) {
-            receiveToMark(announcement.substring(STREAMED.length()).getBytes(StandardCharsets.ISO_8859_1), source, disk);
+            receiveToMark(announcement.substring(STREAMED.length()).getBytes(StandardCharsets.ISO_8859_1), upstream, room);
         } else if (announcement.matches("\\$\\d{1,18}")) {
             expected = Long.parseLong(announcement.substring(1));
-            receiveCounted(source, disk);
+            receiveCounted(upstream, room);
         } else {
             throw new IOException(announcement.startsWith("-") ? announcement.substring(1) : "no snapshot: " + announcement);
         }
@@ -68,21 +68,21 @@ final class ReceivedSnapshot implements AutoCloseable {
         }
     }
 
-    private void receiveCounted(ByteConnection source, FreeDisk disk) throws IOException {
+    private void receiveCounted(ByteConnection upstream, FreeDisk room) throws IOException {
         ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
         while (received < expected) {
             piece.clear().limit((int) Math.min(PIECE_BYTES, expected - received));
-            disk.await(source.read(piece));
+            room.await(upstream.read(piece));
             append(piece.flip());
         }
     }
 
-    /** The source sends nothing behind the mark before it gets an acknowledgement. So the mark is the last that arrives. */
-    private void receiveToMark(byte[] mark, ByteConnection source, FreeDisk disk) throws IOException {
+    /** The upstream sends nothing after the mark before it gets an acknowledgement. So the mark is the last that arrives. */
+    private void receiveToMark(byte[] mark, ByteConnection upstream, FreeDisk room) throws IOException {
         ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
         ByteBuffer end = ByteBuffer.wrap(mark);
         while (true) {
-            disk.await(source.read(piece));
+            room.await(upstream.read(piece));
             int before = piece.position() - MARK_BYTES;
             if (before >= 0 && piece.slice(before, MARK_BYTES).equals(end)) {
                 append(piece.flip().limit(before));
@@ -108,36 +108,42 @@ final class ReceivedSnapshot implements AutoCloseable {
 
     // ---- the thread that reads
 
-    ReadableByteChannel reading() {
-        return new Reading();
+    /** Reads from the beginning. The caller closes the channel. */
+    ReadableByteChannel reading() throws IOException {
+        return new Reading(disk.open(file));
     }
 
     private final class Reading implements ReadableByteChannel {
 
+        private final ReadableByteChannel content;
         private long position;
+
+        Reading(ReadableByteChannel content) {
+            this.content = content;
+        }
 
         @Override
         public int read(ByteBuffer into) throws IOException {
             if (!awaitMore(position)) {
                 return -1;
             }
-            int read = channel.read(into, position);
+            int read = content.read(into);
             position += Math.max(0, read);
             return read;
         }
 
         @Override
         public boolean isOpen() {
-            return channel.isOpen();
+            return content.isOpen();
         }
 
         @Override
-        public void close() {
-            // the file may be read again
+        public void close() throws IOException {
+            content.close();
         }
     }
 
-    /** Waits for bytes behind a position. Returns false at the end of the snapshot. */
+    /** Waits for bytes after a position. Returns false at the end of the snapshot. */
     private synchronized boolean awaitMore(long position) throws IOException {
         try {
             while (received <= position && !complete && !closed) {
@@ -160,7 +166,7 @@ final class ReceivedSnapshot implements AutoCloseable {
         return received;
     }
 
-    /** The length of the snapshot in bytes; 0 if the source has not told it. */
+    /** The length of the snapshot in bytes; 0 if the upstream has not told it. */
     long expected() {
         return expected;
     }
@@ -169,11 +175,12 @@ final class ReceivedSnapshot implements AutoCloseable {
         return complete;
     }
 
-    /** Deletes the file, because it was sent. */
-    void delete() throws IOException {
-        if (channel.isOpen()) {
+    /** Deletes the file, but only once: the next copy uses the same name. */
+    synchronized void delete() throws IOException {
+        if (!deleted) {
+            deleted = true;
             channel.close();
-            Files.deleteIfExists(file);
+            disk.delete(file);
         }
     }
 
@@ -190,6 +197,6 @@ final class ReceivedSnapshot implements AutoCloseable {
     @Override
     public void close() throws IOException {
         leave();
-        Files.deleteIfExists(file);
+        delete();
     }
 }

@@ -34,7 +34,7 @@ final class RequestsAhead {
         RUNNER
     }
 
-    /** A part of the log in memory: {@code bytes} begins at the offset {@code base} of the source, and is filled up to {@code filled}. */
+    /** A part of the log in memory: {@code bytes} begins at the offset {@code base} of the upstream, and is filled up to {@code filled}. */
     record Log(MemorySegment bytes, int filled, long base) {}
 
     /** A request that changes keys, and the position of its step. */

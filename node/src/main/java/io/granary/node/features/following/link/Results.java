@@ -24,9 +24,9 @@ final class Results {
     private final TreeSet<Long> stored = new TreeSet<>();
     private final List<String> ofOtherCopies = new ArrayList<>();
 
-    /** @param term the number of the copy */
-    Results(long term) {
-        prefix = FIELD + term + ":";
+    /** @param copyNumber the number of the copy */
+    Results(long copyNumber) {
+        prefix = FIELD + copyNumber + ":";
     }
 
     /** Finds out which results are stored, also those of an earlier runner. */

@@ -1,10 +1,10 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.FollowPlan;
-import io.granary.node.features.following.link.SourceServers.Server;
 import io.granary.node.features.following.link.StoredLink.State;
+import io.granary.node.features.following.link.UpstreamServers.Server;
+import io.granary.persistence.disk.Disk;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets this node follow a source as long as the plan is in force and this node owns the home slot of the link. Any other owner of this slot
- * continues where this node has stopped. There is no thread unless the cluster has followed a server since the start of this node.
+ * Lets this node follow an upstream as long as the plan is in force and this node owns the home slot of the link. Any other owner of this
+ * slot continues where this node has stopped. There is no thread unless the cluster has followed a server since the start of this node.
  */
 public final class Runner implements AutoCloseable {
 
@@ -28,17 +28,17 @@ public final class Runner implements AutoCloseable {
     private static final long UNWANTED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final LinkServices services;
-    private final Path folder;
+    private final Folder folder;
     private final TakeOver takeOver;
     private final Signal news = new Signal();
     private final Thread thread = Thread.ofPlatform().daemon().name("follow").unstarted(this::run);
     private volatile @Nullable FollowPlan plan;
-    private volatile @Nullable SourceTopology topology;
-    /** Why this node does not follow the source although it is the runner, or null. */
-    private volatile @Nullable String obstacle;
+    private volatile @Nullable UpstreamTopology topology;
+    /** Why this node does not follow the upstream although it is the runner, or null. */
+    private volatile @Nullable String reasonToWait;
     private @Nullable FollowPlan followed;
     private ShardLinks shardLinks = new ShardLinks(Map.of());
-    private @Nullable Terms terms;
+    private @Nullable CopyNumbers copyNumbers;
     private List<Server> serversStored = List.of();
     private final Map<String, Link> links = new ConcurrentSkipListMap<>();
     private volatile boolean closed;
@@ -53,9 +53,9 @@ public final class Runner implements AutoCloseable {
      * @param inForce the plan that this node follows now, or null; {@link #planned} tells it a moment later
      * @param end ends the plan at all nodes, so that clients may write there
      */
-    public Runner(LinkServices services, Path folder, Supplier<@Nullable FollowPlan> inForce, Runnable end) {
+    public Runner(LinkServices services, Disk disk, Path folder, Supplier<@Nullable FollowPlan> inForce, Runnable end) {
         this.services = services;
-        this.folder = folder;
+        this.folder = new Folder(disk, folder);
         takeOver = new TakeOver(services, inForce, end, () -> closed);
         wantedNanos = services.clock().nanos();
     }
@@ -63,7 +63,7 @@ public final class Runner implements AutoCloseable {
     /** The cluster has another plan now. From any thread. */
     public synchronized void planned(FollowPlan latest) {
         plan = latest;
-        if (thread.getState() == Thread.State.NEW && (latest.isInForce() || Files.exists(folder)) && !closed) {
+        if (thread.getState() == Thread.State.NEW && (latest.isInForce() || folder.exists()) && !closed) {
             thread.start();
         }
         news.raise();
@@ -73,7 +73,7 @@ public final class Runner implements AutoCloseable {
         while (!closed) {
             try {
                 news.await(PERIOD_MS);
-                look();
+                poll();
             } catch (InterruptedException _) {
                 return;
             } catch (IOException notNow) {
@@ -84,13 +84,13 @@ public final class Runner implements AutoCloseable {
         }
     }
 
-    private void look() throws IOException {
+    private void poll() throws IOException {
         FollowPlan latest = plan;
         boolean wanted = latest != null && latest.isInForce()
                 && services.view().get().isMine(Target.home(latest.standaloneServer()));
         if (latest == null || !wanted) {
             topology = null;
-            obstacle = null;
+            reasonToWait = null;
             keepOnly(Set.of());
             if (latest != null) {
                 deleteFiles(latest);
@@ -99,24 +99,25 @@ public final class Runner implements AutoCloseable {
         }
         wantedNanos = services.clock().nanos();
         filesLeft = true;
-        SourceTopology present = topology;
+        UpstreamTopology present = topology;
         if (present == null || !latest.equals(followed)) {
             keepOnly(Set.of());
-            obstacle = takeOver.obstacle(latest);
-            if (obstacle != null) {
+            reasonToWait = takeOver.reasonToWait(latest);
+            if (reasonToWait != null) {
                 return;
             }
-            present = new SourceTopology(latest, services, storedServers(latest));
+            present = new UpstreamTopology(latest, services, storedServers(latest));
             shardLinks = new ShardLinks(storedShards(latest));
             topology = present;
             followed = latest;
         }
-        Map<String, SourceShard> shards = shardLinks.assign(present.shards());
+        Map<String, UpstreamShard> shards = shardLinks.assign(present.shards());
         keepOnly(shards.keySet());
-        for (Map.Entry<String, SourceShard> each : shards.entrySet()) {
+        for (Map.Entry<String, UpstreamShard> each : shards.entrySet()) {
             Link known = links.get(each.getKey());
             if (known == null) {
-                Link begun = new Link(latest, each.getKey(), shardLinks.isNew(each.getKey()), each.getValue(), terms(), services, folder);
+                Link begun = new Link(latest, each.getKey(), shardLinks.isNew(each.getKey()), each.getValue(), copyNumbers(), services,
+                        folder);
                 links.put(each.getKey(), begun);
                 begun.start();
             } else {
@@ -126,7 +127,7 @@ public final class Runner implements AutoCloseable {
         boolean ticks = services.clock().nanos() - tickedNanos >= TICK_NANOS;
         tickedNanos = ticks ? services.clock().nanos() : tickedNanos;
         for (Link link : links.values()) {
-            link.measure();
+            link.measureLag();
             if (ticks) {
                 link.tick();
                 if (link.shard().isPart()) {
@@ -138,14 +139,14 @@ public final class Runner implements AutoCloseable {
         }
         if (ticks) {
             storeServers(latest, present.known());
-            takeOver.look(latest, links.values().stream().map(link -> link.servers().getFirst()).toList());
+            takeOver.poll(latest, links.values().stream().map(link -> link.servers().getFirst()).toList());
         }
     }
 
     /** Deletes what an earlier run of this node has received, when another node has surely taken its place. */
     private void deleteFiles(FollowPlan latest) throws IOException {
         if (filesLeft && (!latest.isInForce() || services.clock().nanos() - wantedNanos > UNWANTED_NANOS)) {
-            Link.deleteFiles(folder);
+            folder.delete();
             filesLeft = false;
         }
     }
@@ -155,9 +156,10 @@ public final class Runner implements AutoCloseable {
         try (StoredLink stored = storedServers(latest.standaloneServer());
                 StoredLink only = new StoredLink(services.commands().get(), Target.home(latest.standaloneServer()), "")) {
             State found = stored.read();
-            serversStored = found == null || found.term() != latest.firstTerm() ? List.of() : found.servers();
+            serversStored = found == null || found.copyNumber() != latest.firstCopyNumber() ? List.of() : found.servers();
             State ofLink = only.read();
-            return Stream.concat(serversStored.stream(), ofLink == null || ofLink.term() < latest.firstTerm() ? Stream.of() : ofLink.servers().stream()).toList();
+            return Stream.concat(serversStored.stream(), ofLink == null || ofLink.copyNumber() < latest.firstCopyNumber() ? Stream.of()
+                    : ofLink.servers().stream()).toList();
         }
     }
 
@@ -176,11 +178,11 @@ public final class Runner implements AutoCloseable {
         return shards;
     }
 
-    private Terms terms() {
-        Terms present = terms;
+    private CopyNumbers copyNumbers() {
+        CopyNumbers present = copyNumbers;
         if (present == null) {
-            present = new Terms(services.clock(), services.view().get().myself().id().hashCode());
-            terms = present;
+            present = new CopyNumbers(services.clock(), services.view().get().myself().id().hashCode());
+            copyNumbers = present;
         }
         return present;
     }
@@ -188,7 +190,7 @@ public final class Runner implements AutoCloseable {
     private void storeServers(FollowPlan latest, List<Server> servers) throws IOException {
         if (!servers.equals(serversStored)) {
             try (StoredLink stored = storedServers(latest.standaloneServer())) {
-                stored.write(new State(latest.firstTerm(), "", 0, 0, servers));
+                stored.write(new State(latest.firstCopyNumber(), "", 0, 0, servers));
                 serversStored = servers;
             }
         }
@@ -213,12 +215,12 @@ public final class Runner implements AutoCloseable {
         return links.values();
     }
 
-    /** Whether the cluster has all slots of the source from their present owners. */
+    /** Whether the cluster has all slots of the upstream from their present owners. */
     boolean isSettled() {
         return topology != null && links.values().stream().allMatch(Link::hasAllSlots);
     }
 
-    /** Lets the cluster take over from the source. Returns a JSON document. Waits for some seconds at most. */
+    /** Lets the cluster take over from the upstream. Returns a JSON document. Waits for some seconds at most. */
     String takeOver() throws IOException {
         FollowPlan latest = plan;
         List<Link> all = List.copyOf(links.values());
@@ -230,8 +232,8 @@ public final class Runner implements AutoCloseable {
 
     /** Why this node has no links although it is the runner, or null. */
     @Nullable String problem() {
-        SourceTopology present = topology;
-        return present == null ? obstacle : present.problem();
+        UpstreamTopology present = topology;
+        return present == null ? reasonToWait : present.problem();
     }
 
     @Override

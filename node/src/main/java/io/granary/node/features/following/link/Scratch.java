@@ -66,11 +66,11 @@ final class Scratch implements AutoCloseable {
         table = new CommandTable<>(families);
         replies = new ReplyBuffer(allocator);
         reply = new ReplyWriter(replies);
-        // the source decides what has expired
+        // the upstream decides what has expired
         call = new SlotCall(keyspace, reply, CallSettings.DEFAULT.with(ExpiredKeys.SEEN), random);
     }
 
-    /** Runs a request that the source has run. Throws its error. */
+    /** Runs a request that the upstream has run. Throws its error. */
     void run(Request request, int database, long nowMs) {
         answer.clear();
         Command<SlotCall> command = table.find(request);
@@ -80,7 +80,7 @@ final class Scratch implements AutoCloseable {
         run(command, request, database, nowMs);
     }
 
-    /** Runs a command with some arguments of another one, which lie behind each other. */
+    /** Runs a command with some arguments of another one, which lie after each other. */
     void run(String name, Request other, int first, int count, int database, long nowMs) {
         request.begin(other.bytes());
         request.add(other.offset(0), other.length(0));

@@ -61,7 +61,7 @@ final class SlotParts implements AutoCloseable {
             }
             Part part = entry.getValue();
             Outlet owner = owners.of(slot);
-            owner.begin(slot, part.firstDatabase, progress.term(slot), progress.previous(slot), position);
+            owner.begin(slot, part.firstDatabase, progress.copyNumber(slot), progress.previous(slot), position);
             boolean several = part.count > 1;
             if (several) {
                 owner.write(MULTI);

@@ -16,7 +16,7 @@ final class SnapshotBatch implements AutoCloseable {
     private final NativeBytes requests = new NativeBytes();
     /** The slot of each request in the upper half, its number in the lower half. */
     private long[] slots = new long[1024];
-    /** Where each request begins. Behind them stands the end of the last one. */
+    /** Where each request begins. After them stands the end of the last one. */
     private long[] starts = new long[1024];
     private int count;
 
@@ -67,7 +67,7 @@ final class SnapshotBatch implements AutoCloseable {
             return;
         }
         Outlet owner = owners.of(slot);
-        owner.begin(slot, database, progress.term(slot), progress.previous(slot), position);
+        owner.begin(slot, database, progress.copyNumber(slot), progress.previous(slot), position);
         if (to - from > 1) {
             owner.write(MULTI);
         }

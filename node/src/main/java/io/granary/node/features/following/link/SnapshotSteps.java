@@ -14,6 +14,7 @@ import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.channels.ReadableByteChannel;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -60,20 +61,21 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     }
 
     /**
-     * Sends the snapshot. Returns the place behind it.
+     * Sends the snapshot. Returns the place after it.
      *
      * @throws CopyFailure if the snapshot cannot be read. Another one may be readable, when the operator has deleted a key
      */
     Place run(ReceivedSnapshot snapshot) throws IOException, CopyFailure {
         long length = snapshot.expected() > 0 ? snapshot.expected() : RdbReader.UNKNOWN_LENGTH;
-        try (RdbReader reader = new RdbReader(snapshot.reading(), length, true, _ -> true)) {
+        try (ReadableByteChannel file = snapshot.reading(); RdbReader reader = new RdbReader(file, length, true, _ -> true)) {
             reader.read(this);
         } catch (RdbException unreadable) {
             if (closed.getAsBoolean()) {
                 throw unreadable;
             }
-            throw new CopyFailure(unreadable.reason() + (missingType == null ? "" : ". To copy everything else, run 'granary following --stop --discard', "
-                    + "and then 'granary follow' with --leave-out " + missingType));
+            String advice = ". To copy everything else, run 'granary following --stop --discard', and then 'granary follow' with "
+                    + "--leave-out " + missingType;
+            throw new CopyFailure(unreadable.reason() + (missingType == null ? "" : advice));
         }
         endBatch();
         return Place.inLog(offset, 0);

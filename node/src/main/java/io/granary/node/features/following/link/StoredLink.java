@@ -2,12 +2,14 @@ package io.granary.node.features.following.link;
 
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.features.following.ReservedNames;
-import io.granary.node.features.following.link.SourceServers.Server;
+import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.resp.Frame;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -18,25 +20,26 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoredLink implements AutoCloseable {
 
+    private static final long UPDATE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final List<String> FIELDS = List.of("term", "id", "offset", "database", "servers", "slots", "last");
-    private static final Pattern SHARD = Pattern.compile("(" + SourceShard.PREFIX + "[0-9a-f-]+)term");
+    private static final Pattern SHARD = Pattern.compile("(" + UpstreamShard.PREFIX + "[0-9a-f-]+)term");
 
     /**
      * The state of a link.
      *
-     * @param term the number of the copy
-     * @param id the replication ID of the source; empty as long as the snapshot is not copied
-     * @param offset the offset of the source up to which everything was applied
-     * @param database the database that the source had selected there
-     * @param servers the primary and the replicas of the source
-     * @param slots the numbers of the copies of the slots, as {@link SlotTerms} writes them
+     * @param copyNumber the number of the copy
+     * @param id the replication ID of the upstream; empty as long as the snapshot is not copied
+     * @param offset the offset of the upstream up to which everything was applied
+     * @param database the database that the upstream had selected there
+     * @param servers the primary and the replicas of the upstream
+     * @param slots the numbers of the copies of the slots, as {@link SlotCopies} writes them
      * @param last the last step of each owner, as {@link LastSteps} writes them
      */
-    record State(long term, String id, long offset, int database, List<Server> servers, String slots, String last) {
+    record State(long copyNumber, String id, long offset, int database, List<Server> servers, String slots, String last) {
 
         /** A state without slots. */
-        State(long term, String id, long offset, int database, List<Server> servers) {
-            this(term, id, offset, database, servers, "", "");
+        State(long copyNumber, String id, long offset, int database, List<Server> servers) {
+            this(copyNumber, id, offset, database, servers, "", "");
         }
 
         boolean isContinuable() {
@@ -49,6 +52,9 @@ final class StoredLink implements AutoCloseable {
     private final byte[] key;
     /** The fields of this link. All links have the same key. */
     private final byte[][] fields;
+    /** What {@link #update} has written last, and when. */
+    private @Nullable State updated;
+    private long updatedNanos;
 
     /** @param name the name of the link */
     StoredLink(BackgroundCommands commands, int slot, String name) {
@@ -93,10 +99,23 @@ final class StoredLink implements AutoCloseable {
     }
 
     void write(State state) throws IOException {
-        run(bytes("HSET"), key, fields[0], bytes(Long.toString(state.term())), fields[1], bytes(state.id()),
+        run(bytes("HSET"), key, fields[0], bytes(Long.toString(state.copyNumber())), fields[1], bytes(state.id()),
                 fields[2], bytes(Long.toString(state.offset())), fields[3], bytes(Integer.toString(state.database())),
-                fields[4], bytes(String.join(" ", state.servers().stream().map(Server::toString).toList())), fields[5], bytes(state.slots()),
+                fields[4], bytes(String.join(" ", state.servers().stream().map(Server::toString).toList())), fields[5],
+                bytes(state.slots()),
                 fields[6], bytes(state.last()));
+    }
+
+    /** Writes the state of a copy if it has changed, but not more often than once a second. */
+    void update(long copyNumber, long nowNanos, Supplier<State> present) throws IOException {
+        if (updated == null || updated.copyNumber() != copyNumber || nowNanos - updatedNanos > UPDATE_NANOS) {
+            State state = present.get();
+            if (!state.equals(updated)) {
+                write(state);
+                updated = state;
+                updatedNanos = nowNanos;
+            }
+        }
     }
 
     /** Runs a command on the key. Fails if this node does not own the slot at this moment. */

@@ -4,8 +4,9 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.features.following.FollowPlan;
-import io.granary.node.features.following.link.SourceServers.Server;
+import io.granary.node.features.following.FollowedCommand;
 import io.granary.node.features.following.link.StoredLink.State;
+import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.NodeConnection;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
@@ -19,29 +20,29 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves the writes of clients from the source to the cluster that follows it:
+ * Moves the writes of clients from the upstream to the cluster that follows it:
  *
  * <pre>
- * 1. the source lets all writes wait, for a limited time
+ * 1. the upstream lets all writes wait, for a limited time
  * 2. the cluster gets the changes up to the last write
- * 3. the source refuses writes
+ * 3. the upstream refuses writes
  * 4. the runner stores its decision in the cluster
  * 5. the cluster accepts writes
  * </pre>
  *
  * <p>WHY NO WRITE IS LOST OR REFUSED FOR LONG. At no time do both sides accept writes, because 3 comes before 5. The runner may fail in
- * between. Then the next runner looks for the decision before it follows the source. If there is one, it does step 5. If there is none, it lets
- * the source accept writes again. Step 4 ends only when this node is surely the owner of the slot and its replicas have the decision. So the
- * runners cannot disagree. Once the runner has begun step 4, it never goes back.
+ * between. Then the next runner searches for the decision before it follows the upstream. If there is one, it does step 5. If there is
+ * none, it lets the upstream accept writes again. Step 4 ends only when this node is surely the owner of the slot and its replicas have the
+ * decision. So the runners cannot disagree. Once the runner has begun step 4, it never goes back.
  *
- * <p>The runner may also fail during step 5, when only some nodes accept writes. So the decision stays until all nodes know that the cluster has
- * taken over ({@code MarkerUpkeep}). A replica that had no connection in step 4 does not have it, so the next runner also asks the other nodes.
+ * <p>The runner may also fail during step 5, when only some nodes accept writes. So the decision stays until all nodes know that the
+ * cluster has taken over ({@code MarkerUpkeep}). A replica that had no connection in step 4 does not have it, so the next runner also asks
+ * the other nodes.
  *
- * <p>If the source does not allow step 3, step 4 has to begin before the pause ends.
+ * <p>If the upstream does not allow step 3, step 4 has to begin before the pause ends.
  */
 final class TakeOver {
 
@@ -52,31 +53,30 @@ final class TakeOver {
     private static final int FULL_PAUSE_MS = 2500;
     private static final int LAST_CHANGES_IN_FULL_PAUSE_MS = 1500;
     private static final long POLL_NANOS = 500_000;
+    private static final long ASK_AGAIN_NANOS = 20_000_000;
     private static final long REPLICAS_MS = 100;
     private static final String DECISION = "-end";
     private static final int ANSWER_MS = 2000;
     private static final String TAKEN = "another take-over has begun";
-    /** The answer of a node that knows of no source. */
-    private static final Pattern ENDED = Pattern.compile("\"phase\":\"(ended|none)\"");
 
     private final LinkServices services;
     private final Supplier<@Nullable FollowPlan> inForce;
     private final Runnable end;
     private final BooleanSupplier closed;
     private final ReentrantLock turn = new ReentrantLock();
-    /** The plan whose sources accept writes, as far as a take-over is concerned. */
+    /** The plan whose upstreams accept writes, as far as a take-over is concerned. */
     private volatile @Nullable FollowPlan clean;
 
-    /** A link and its source. */
+    /** A link and its upstream. */
     private static final class Side {
 
         private final Link link;
-        private final SourceWrites source;
+        private final UpstreamWrites upstream;
         private volatile long offset;
 
-        Side(Link link, SourceWrites source) {
+        Side(Link link, UpstreamWrites upstream) {
             this.link = link;
-            this.source = source;
+            this.upstream = upstream;
         }
 
         boolean hasAll() {
@@ -103,7 +103,7 @@ final class TakeOver {
         this.closed = closed;
     }
 
-    /** Does all steps, and describes the result as JSON. If it fails, the source accepts writes, or will do so soon. */
+    /** Does all steps, and describes the result as JSON. If it fails, the upstream accepts writes, or will do so soon. */
     String run(FollowPlan plan, List<Link> links) throws IOException {
         takeTurn();
         List<Side> sides = new ArrayList<>();
@@ -115,14 +115,14 @@ final class TakeOver {
             boolean refusable = true;
             boolean full = false;
             for (Link link : links) {
-                Side side = new Side(link, new SourceWrites(link.servers().getFirst(), plan, services));
+                Side side = new Side(link, new UpstreamWrites(link.servers().getFirst(), plan, services));
                 sides.add(side);
-                refusable &= side.source.mayRefuse();
-                full |= !side.source.pausesOnlyWrites();
+                refusable &= side.upstream.mayRefuse();
+                full |= !side.upstream.pausesOnlyWrites();
             }
             return run(plan, sides, refusable, full);
         } finally {
-            sides.forEach(side -> side.source.close());
+            sides.forEach(side -> side.upstream.close());
             links.forEach(link -> link.keepSlots(false));
             turn.unlock();
         }
@@ -144,12 +144,12 @@ final class TakeOver {
         long begun = services.clock().nanos();
         clean = null;
         try {
-            atEach(sides, side -> side.offset = side.source.pause(full ? FULL_PAUSE_MS : PAUSE_MS));
+            atEach(sides, side -> side.offset = side.upstream.pause(full ? FULL_PAUSE_MS : PAUSE_MS));
             requireSlots(sides);
             long late = begun + TimeUnit.MILLISECONDS.toNanos(full ? LAST_CHANGES_IN_FULL_PAUSE_MS : LAST_CHANGES_MS);
             awaitAll(sides, late);
             if (refusable && !full) {
-                atEach(sides, side -> side.offset = side.source.refuse());
+                atEach(sides, side -> side.offset = side.upstream.refuse());
                 requireSlots(sides);
                 awaitAll(sides, late);
             }
@@ -167,7 +167,8 @@ final class TakeOver {
                 .put("waitedMs", full ? Math.max(FULL_PAUSE_MS, tookMs) : tookMs)
                 .put("sourceRefusesWrites", refusable)
                 .put("commandsToGoBack", sides.stream().map(side -> new Json()
-                        .put("source", side.source.server().toString()).put("command", side.source.commandToAccept()).toString()).toList())
+                        .put("source", side.upstream.server().toString()).put("command", side.upstream.commandToAccept()).toString())
+                        .toList())
                 .toString();
     }
 
@@ -203,16 +204,19 @@ final class TakeOver {
         }
     }
 
-    /** Checks that the cluster has each slot from the primary that owns it. While writes wait, a slot can still move, but its keys stay the same. */
+    /**
+     * Checks that the cluster has each slot from the primary that owns it. While writes wait, a slot can still move, but its keys stay the
+     * same.
+     */
     private static void requireSlots(List<Side> sides) throws IOException {
         SlotSet all = SlotSet.EMPTY;
         for (Side side : sides) {
-            SlotSet slots = side.source.slots();
+            SlotSet slots = side.upstream.slots();
             if (slots == null) {
                 return;
             }
             if (!side.link.has(slots)) {
-                throw new IOException("slots of " + side.source.server() + " have moved a moment ago; try again");
+                throw new IOException("slots of " + side.upstream.server() + " have moved a moment ago; try again");
             }
             all = all.plus(slots);
         }
@@ -225,7 +229,7 @@ final class TakeOver {
         for (Side side : sides) {
             while (!side.hasAll()) {
                 if (closed.getAsBoolean() || services.clock().nanos() - lateNanos >= 0) {
-                    throw new IOException("the last changes of " + side.source.server() + " did not arrive in time");
+                    throw new IOException("the last changes of " + side.upstream.server() + " did not arrive in time");
                 }
                 LockSupport.parkNanos(POLL_NANOS);
             }
@@ -239,18 +243,18 @@ final class TakeOver {
         }
         try {
             atEach(sides, side -> {
-                side.source.accept();
-                side.source.resume();
+                side.upstream.accept();
+                side.upstream.resume();
             });
             clean = plan;
         } catch (IOException _) {
-            // the pause ends by itself, and the next look tries the rest again
+            // the pause ends by itself, and the next poll tries the rest again
         }
     }
 
     private static void resume(List<Side> sides) {
         try {
-            atEach(sides, side -> side.source.resume());
+            atEach(sides, side -> side.upstream.resume());
         } catch (IOException _) {
             // the pause ends by itself
         }
@@ -264,7 +268,7 @@ final class TakeOver {
 
     private void decide(FollowPlan plan) throws IOException {
         try (StoredLink stored = decision(services.commands().get(), plan)) {
-            stored.write(new State(plan.firstTerm(), "", 0, 0, List.of()));
+            stored.write(new State(plan.firstCopyNumber(), "", 0, 0, List.of()));
         }
     }
 
@@ -280,7 +284,7 @@ final class TakeOver {
         try (BackgroundCommands commands = services.commands().get()) {
             while (true) {
                 boolean safe = commands.holdsLease() && services.acknowledgements().awaitAll(REPLICAS_MS);
-                // looked at last, because a node that stops has no replicas any more for which it would wait
+                // checked last, because a node that stops has no replicas any more for which it would wait
                 if (closed.getAsBoolean() || !services.view().get().isMine(home)) {
                     throw new IOException("this node has failed; another one completes the take-over or undoes it");
                 }
@@ -295,52 +299,69 @@ final class TakeOver {
     // ---- after a failure
 
     /**
-     * Why this node must not follow the source, although it has just become the runner; null if it may. If an earlier runner has decided to
-     * take over, this node completes that.
+     * Why this node must not follow the upstream, although it has just become the runner; null if it may. If an earlier runner has decided
+     * to take over, this node completes that.
      */
-    @Nullable String obstacle(FollowPlan plan) throws IOException {
+    @Nullable String reasonToWait(FollowPlan plan) throws IOException {
         clean = null;
         if (isDecided(plan)) {
             beginToSettle(plan, List.of());
             return "the cluster is taking over";
         }
         ClusterView view = services.view().get();
-        List<FutureTask<@Nullable String>> answers = view.nodes().stream().filter(node -> node.linked() && !node.id().equals(view.myself().id()))
-                .map(node -> new FutureTask<@Nullable String>(() -> obstacle(node))).toList();
+        List<FutureTask<@Nullable String>> answers = view.nodes().stream()
+                .filter(node -> node.linked() && !node.id().equals(view.myself().id()))
+                .map(node -> new FutureTask<@Nullable String>(() -> disagreement(node, plan))).toList();
         answers.forEach(Thread::startVirtualThread);
-        String obstacle = null;
+        String reason = null;
         for (FutureTask<@Nullable String> answer : answers) {
             String found = result(answer);
-            obstacle = found == null ? obstacle : found;
+            reason = found == null ? reason : found;
         }
-        return obstacle;
+        return reason;
     }
 
-    /** Another node may follow nothing any more. This one will learn it soon. */
-    private @Nullable String obstacle(NodeView node) {
+    /**
+     * Asks another node whether it would take steps. If it does not, it has either not heard yet that the plan is in force, and does so in
+     * a moment, or the plan has ended there, and this node will learn that soon.
+     */
+    private @Nullable String disagreement(NodeView node, FollowPlan plan) {
+        long lateNanos = services.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(ANSWER_MS);
+        while (hasNoPlan(node, plan)) {
+            if (closed.getAsBoolean() || services.clock().nanos() - lateNanos >= 0) {
+                return "the nodes do not agree yet whether they follow a server: " + node.address() + " follows none";
+            }
+            LockSupport.parkNanos(ASK_AGAIN_NANOS);
+        }
+        return null;
+    }
+
+    private boolean hasNoPlan(NodeView node, FollowPlan plan) {
         try (NodeConnection connection = services.nodes().open(node)) {
-            boolean ended = ENDED.matcher(connection.order(ANSWER_MS, "CLUSTER", "FOLLOW", "STATUS", "HERE")).find();
-            return ended ? "the nodes do not agree yet whether they follow a server: " + node.address() + " follows none" : null;
+            connection.order(ANSWER_MS, "CLUSTER", "FOLLOWED", "BEGIN", "probe", Long.toString(plan.firstCopyNumber()));
+            return false;
+        } catch (NodeConnection.Refusal refusal) {
+            return refusal.text().equals(FollowedCommand.NO_PLAN.text());
         } catch (IOException _) {
             // clients cannot write there either
-            return null;
+            return false;
         }
     }
 
     /** Completes or undoes what another runner has begun. Called once a second by the runner. */
-    void look(FollowPlan plan, List<Server> sources) {
-        if (!plan.equals(clean) && !sources.isEmpty()) {
-            beginToSettle(plan, sources);
+    void poll(FollowPlan plan, List<Server> upstreams) {
+        if (!plan.equals(clean) && !upstreams.isEmpty()) {
+            beginToSettle(plan, upstreams);
         }
     }
 
-    private void beginToSettle(FollowPlan plan, List<Server> sources) {
+    private void beginToSettle(FollowPlan plan, List<Server> upstreams) {
         if (!turn.isLocked()) {
-            Thread.ofVirtual().name("follow-end").start(() -> settle(plan, sources));
+            Thread.ofVirtual().name("follow-end").start(() -> settle(plan, upstreams));
         }
     }
 
-    private void settle(FollowPlan plan, List<Server> sources) {
+    private void settle(FollowPlan plan, List<Server> upstreams) {
         if (!turn.tryLock()) {
             return;
         }
@@ -349,7 +370,7 @@ final class TakeOver {
                 complete(plan);
                 return;
             }
-            for (Server server : sources) {
+            for (Server server : upstreams) {
                 accept(server, plan);
             }
             clean = plan;
@@ -361,22 +382,24 @@ final class TakeOver {
     }
 
     private void accept(Server server, FollowPlan plan) throws IOException {
-        try (SourceWrites source = new SourceWrites(server, plan, services)) {
-            source.accept();
+        try (UpstreamWrites upstream = new UpstreamWrites(server, plan, services)) {
+            upstream.accept();
         } catch (NodeConnection.Refusal _) {
             // a user who may not change settings has not done so
         }
     }
 
-    /** Fails if this node is not the runner of the plan any more. It must then leave the source alone, which may have to refuse writes. */
+    /**
+     * Fails if this node is not the runner of the plan any more. It must then leave the upstream alone, which may have to refuse writes.
+     */
     private boolean isDecided(FollowPlan plan) throws IOException {
         try (StoredLink stored = decision(services.commands().get(), plan)) {
             State found = stored.read();
-            // looked at second, because the decision is deleted when the plan has ended
+            // checked second, because the decision is deleted when the plan has ended
             if (!plan.equals(inForce.get())) {
                 throw new IOException("this node no longer follows the source");
             }
-            return found != null && found.term() == plan.firstTerm();
+            return found != null && found.copyNumber() == plan.firstCopyNumber();
         }
     }
 }

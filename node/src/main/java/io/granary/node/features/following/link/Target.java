@@ -10,10 +10,10 @@ import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.packed.NativeBytes;
 
 /**
- * Where the keys of the source go: into the slots of the cluster, or into the only slot of a standalone server. For one thread.
+ * Where the keys of the upstream go: into the slots of the cluster, or into the only slot of a standalone server. For one thread.
  *
  * @param standaloneServer -1 for the slots of the cluster
- * @param isPart whether the source is one shard of a cluster
+ * @param isPart whether the upstream is one shard of a cluster
  */
 record Target(int standaloneServer, boolean isPart, Router router) {
 
@@ -30,8 +30,8 @@ record Target(int standaloneServer, boolean isPart, Router router) {
     }
 
     /** The slots whose keys a new copy has. */
-    SlotSet slots(SourceShard source) {
-        return isCluster() ? source.slots() : SlotSet.of(home());
+    SlotSet slots(UpstreamShard upstream) {
+        return isCluster() ? upstream.slots() : SlotSet.of(home());
     }
 
     boolean isCluster() {

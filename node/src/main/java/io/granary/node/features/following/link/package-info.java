@@ -3,15 +3,15 @@
  * runner changes no data itself. It never loses a change and never lets one happen twice, whatever fails.
  *
  * <pre>
- * source --snapshot, log--> Intake --files--> CopySteps --steps--> owners of the slots --> their replicas
+ * upstream --snapshot, log--> Intake --files--> CopySteps --steps--> owners of the slots --> their replicas
  *                                             SnapshotSteps, LogSteps
  * </pre>
  *
- * <p>{@code Intake} writes what arrives to files, so a slow owner never fills the buffers of the source. {@code CopySteps} reads these files,
- * and sends steps to the owners ({@code CLUSTER FOLLOWED}). {@code Progress} explains why each change is done exactly once. No step is kept
- * in memory: after any failure, the runner reads the files again from the last place that all owners have confirmed.
+ * <p>{@code Intake} writes what arrives to files, so a slow owner never fills the buffers of the upstream. {@code CopySteps} reads these
+ * files, and sends steps to the owners ({@code CLUSTER FOLLOWED}). {@code Progress} explains why each change is done exactly once. No step
+ * is kept in memory: after any failure, the runner reads the files again from the last place that all owners have confirmed.
  *
- * <p>If the source is a cluster, there is a link for each of its primaries. {@code MovedSlots} explains what happens when its slots move.
+ * <p>If the upstream is a cluster, there is a link for each of its primaries. {@code MovedSlots} explains what happens when its slots move.
  *
  * <p>{@code StoredLink} keeps this place in the cluster itself, in a slot whose owner is the runner. So another node continues after a
  * failover.

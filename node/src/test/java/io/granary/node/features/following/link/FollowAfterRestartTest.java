@@ -81,7 +81,8 @@ class FollowAfterRestartTest {
             follow();
             awaitReached();
             awaitServerKnown(replica);
-            await().atMost(LONG).until(() -> replica.ask("INFO", "replication").text().contains("master_repl_offset:" + fact("master_repl_offset")));
+            await().atMost(LONG).until(() ->
+                    replica.ask("INFO", "replication").text().contains("master_repl_offset:" + fact("master_repl_offset")));
             cluster.node(0).stop();
             Files.delete(cluster.directory().resolve(Integer.toString(cluster.node(0).port())).resolve("following/link/journal"));
             replica.ask("REPLICAOF", "NO", "ONE");
@@ -125,7 +126,7 @@ class FollowAfterRestartTest {
     }
 
     private String fact(String name) {
-        return SourceServers.facts(source.ask("INFO").text()).getOrDefault(name, "");
+        return UpstreamServers.facts(source.ask("INFO").text()).getOrDefault(name, "");
     }
 
     private static String status(EmbeddedNode node) throws IOException {

@@ -85,7 +85,8 @@ class FollowThroughFailuresTest {
                 // it owns the home slot, so it is the runner. It has failed in the middle of a take-over
                 source.ask("CONFIG", "SET", "min-replicas-to-write", "1000001");
                 cluster.node(0).stop();
-                await().atMost(LONG).untilAsserted(() -> assertThat(source.ask("CONFIG", "GET", "min-replicas-to-write").items().getLast().text())
+                await().atMost(LONG).untilAsserted(() ->
+                        assertThat(source.ask("CONFIG", "GET", "min-replicas-to-write").items().getLast().text())
                         .isEqualTo("1"));
                 awaitReached(source, cluster);
                 cluster.node(0).start();
@@ -116,7 +117,7 @@ class FollowThroughFailuresTest {
     }
 
     private static String offset(RedisServer server) {
-        return SourceServers.facts(server.ask("INFO", "replication").text()).get("master_repl_offset");
+        return UpstreamServers.facts(server.ask("INFO", "replication").text()).get("master_repl_offset");
     }
 
     private void awaitReached(RedisServer source, EmbeddedCluster cluster) throws IOException {

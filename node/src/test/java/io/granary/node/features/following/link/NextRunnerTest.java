@@ -26,7 +26,8 @@ class NextRunnerTest {
 
     @Test
     void itUndoesOrKeepsWhatTheLastOneHasBegun() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
+        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0");
+                EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             source.ask("SET", "before", "value");
             EmbeddedNode first = runner(cluster);
             refuseWrites(source);
@@ -53,7 +54,8 @@ class NextRunnerTest {
                 assertThat(client.ask("WAIT", "1", "20000").text()).isEqualTo("1");
             }
             first.stop();
-            await().atMost(LONG).until(() -> cluster.nodes().stream().anyMatch(node -> node.isRunning() && node.view().isMine(Target.CLUSTER_HOME)));
+            await().atMost(LONG).until(() ->
+                    cluster.nodes().stream().anyMatch(node -> node.isRunning() && node.view().isMine(Target.CLUSTER_HOME)));
             first.start();
             cluster.awaitOk();
             await().atMost(LONG).until(() -> ask(runner(cluster), "CLUSTER", "FOLLOW", "STATUS").contains("\"ended\""));
@@ -69,7 +71,8 @@ class NextRunnerTest {
     /** The replica of the runner takes its place. */
     private static void handOver(EmbeddedCluster cluster) throws IOException {
         EmbeddedNode before = runner(cluster);
-        EmbeddedNode replica = cluster.nodes().stream().filter(node -> before.id().equals(node.view().myself().primary())).findFirst().orElseThrow();
+        EmbeddedNode replica = cluster.nodes().stream().filter(node -> before.id().equals(node.view().myself().primary())).findFirst()
+                .orElseThrow();
         ask(replica, "CLUSTER", "FAILOVER");
         await().atMost(LONG).until(() -> replica.view().isMine(Target.CLUSTER_HOME) && !before.view().isMine(Target.CLUSTER_HOME));
         cluster.awaitOk();
@@ -90,7 +93,7 @@ class NextRunnerTest {
     }
 
     private static String fact(RedisServer source, String name) {
-        return SourceServers.facts(source.ask("INFO", "stats").text()).getOrDefault(name, "");
+        return UpstreamServers.facts(source.ask("INFO", "stats").text()).getOrDefault(name, "");
     }
 
     private static String ask(EmbeddedNode node, String... request) throws IOException {

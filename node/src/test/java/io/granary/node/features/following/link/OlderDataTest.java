@@ -40,7 +40,7 @@ class OlderDataTest {
             // the files of the owner stay as they are now
             ask(owner, "CONFIG", "SET", "appendonly", "no");
             write(source);
-            long offset = Long.parseLong(SourceServers.facts(source.ask("INFO", "replication").text()).get("master_repl_offset"));
+            long offset = Long.parseLong(UpstreamServers.facts(source.ask("INFO", "replication").text()).get("master_repl_offset"));
             await().atMost(LONG).until(() -> {
                 source.ask("INCR", "counter");
                 String stored = ask(runner, "HGET", LINK, "offset");

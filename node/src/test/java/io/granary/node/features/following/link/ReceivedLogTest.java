@@ -3,6 +3,7 @@ package io.granary.node.features.following.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.granary.persistence.disk.FileDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -21,7 +22,7 @@ class ReceivedLogTest {
 
     @Test
     void whatHasArrivedCanBeReadFromEachOffset() throws IOException {
-        try (ReceivedLog log = new ReceivedLog(folder, 1000, new Signal())) {
+        try (ReceivedLog log = new ReceivedLog(new Folder(new FileDisk(), folder), 1000, new Signal())) {
             log.append(ByteBuffer.wrap(new byte[] {1, 2, 3, 4}));
             ByteBuffer read = ByteBuffer.allocate(10);
             assertThat(log.read(1002, read)).isEqualTo(2);
@@ -33,7 +34,7 @@ class ReceivedLogTest {
 
     @Test
     void filesThatAreNoLongerNeededAreDeleted() throws IOException {
-        try (ReceivedLog log = new ReceivedLog(folder, 0, new Signal())) {
+        try (ReceivedLog log = new ReceivedLog(new Folder(new FileDisk(), folder), 0, new Signal())) {
             for (int i = 0; i < 4; i++) {
                 log.append(ByteBuffer.allocate(PIECE_BYTES));
             }
@@ -46,6 +47,21 @@ class ReceivedLogTest {
             assertThatThrownBy(() -> log.read(0, ByteBuffer.allocate(10))).hasMessageContaining("deleted");
         }
         assertThat(files()).isZero();
+    }
+
+    @Test
+    void aLogThatWasGivenUpLeavesTheFilesOfTheNextOneAlone() throws IOException {
+        Folder files = new Folder(new FileDisk(), folder);
+        ReceivedLog former = new ReceivedLog(files, 0, new Signal());
+        former.append(ByteBuffer.wrap(new byte[] {1}));
+        former.close();
+        try (ReceivedLog next = new ReceivedLog(files, 0, new Signal())) {
+            next.append(ByteBuffer.wrap(new byte[] {2}));
+            former.close();
+
+            assertThatThrownBy(() -> former.read(0, ByteBuffer.allocate(1))).hasMessageContaining("given up");
+            assertThat(next.read(0, ByteBuffer.allocate(1))).isEqualTo(1);
+        }
     }
 
     private long files() throws IOException {

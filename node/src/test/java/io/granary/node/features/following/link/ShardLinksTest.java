@@ -2,7 +2,7 @@ package io.granary.node.features.following.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.features.following.link.SourceServers.Server;
+import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.slots.SlotSet;
 import java.util.List;
 import java.util.Map;
@@ -17,25 +17,26 @@ class ShardLinksTest {
 
     private final ShardLinks links = new ShardLinks(Map.of());
 
-    private static SourceShard shard(String id, int slots, Server... servers) {
-        return new SourceShard(id, SlotSet.range(0, slots), List.of(servers));
+    private static UpstreamShard shard(String id, int slots, Server... servers) {
+        return new UpstreamShard(id, SlotSet.range(0, slots), List.of(servers));
     }
 
     @Test
     void aLinkStaysWithItsShardWhenSlotsMove() {
         assertThat(links.assign(List.of(shard("aaaaaaaaaa", 5, A), shard("bb", 9, B)))).containsOnlyKeys("shard-aaaaaaaa", "shard-bb");
-        SourceShard smaller = shard("aaaaaaaaaa", 4, A);
+        UpstreamShard smaller = shard("aaaaaaaaaa", 4, A);
         assertThat(links.assign(List.of(shard("bb", 9, B), smaller))).containsEntry("shard-aaaaaaaa", smaller).hasSize(2);
     }
 
     @Test
     void aLinkStaysWithItsShardWhenAReplicaTakesOver() {
         links.assign(List.of(shard("aa", 5, A, A_REPLICA), shard("bb", 9, B, B_REPLICA)));
-        SourceShard after = shard("a2", 5, A_REPLICA);
+        UpstreamShard after = shard("a2", 5, A_REPLICA);
         assertThat(links.assign(List.of(after, shard("bb", 9, B, B_REPLICA)))).containsEntry("shard-aa", after).hasSize(2);
         // the former primary comes back with slots of its own
-        SourceShard other = shard("aa", 1, A);
-        assertThat(links.assign(List.of(other, after, shard("bb", 9, B, B_REPLICA)))).containsEntry("shard-aa", after).containsEntry("shard-aa-", other);
+        UpstreamShard other = shard("aa", 1, A);
+        assertThat(links.assign(List.of(other, after, shard("bb", 9, B, B_REPLICA)))).containsEntry("shard-aa", after)
+                .containsEntry("shard-aa-", other);
     }
 
     @Test
@@ -49,24 +50,24 @@ class ShardLinksTest {
 
     @Test
     void theNextRunnerGoesOnWithTheLinksOfTheLastOne() {
-        SourceShard after = shard("a2", 5, A_REPLICA);
+        UpstreamShard after = shard("a2", 5, A_REPLICA);
         assertThat(new ShardLinks(Map.of("shard-aa", List.of(A, A_REPLICA), "shard-cc", List.of(B))).assign(List.of(after)))
                 .containsExactly(Map.entry("shard-aa", after));
     }
 
     @Test
     void aServerWithoutClusterModeHasTheOnlyLink() {
-        assertThat(links.assign(List.of(SourceShard.only(List.of(A))))).containsOnlyKeys("");
-        assertThat(links.assign(List.of(SourceShard.only(List.of(A_REPLICA))))).containsOnlyKeys("");
+        assertThat(links.assign(List.of(UpstreamShard.only(List.of(A))))).containsOnlyKeys("");
+        assertThat(links.assign(List.of(UpstreamShard.only(List.of(A_REPLICA))))).containsOnlyKeys("");
     }
 
     @Test
-    void theTermsOfSlotsAreReadAsTheyWereWritten() {
-        long[] terms = SlotTerms.of(SlotSet.range(3, 9), 17);
-        terms[5] = 4;
-        terms[16_383] = 1;
-        assertThat(SlotTerms.text(terms)).isEqualTo("3-4:17 5-5:4 6-9:17 16383-16383:1");
-        assertThat(SlotTerms.parse(SlotTerms.text(terms))).isEqualTo(terms);
-        assertThat(SlotTerms.parse("")).containsOnly(0);
+    void theCopyNumbersOfSlotsAreReadAsTheyWereWritten() {
+        long[] copyNumbers = SlotCopies.of(SlotSet.range(3, 9), 17);
+        copyNumbers[5] = 4;
+        copyNumbers[16_383] = 1;
+        assertThat(SlotCopies.text(copyNumbers)).isEqualTo("3-4:17 5-5:4 6-9:17 16383-16383:1");
+        assertThat(SlotCopies.parse(SlotCopies.text(copyNumbers))).isEqualTo(copyNumbers);
+        assertThat(SlotCopies.parse("")).containsOnly(0);
     }
 }

@@ -1,7 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.FollowPlan;
-import io.granary.node.features.following.link.SourceServers.Server;
+import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
 import io.granary.resp.Frame;
@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Lets the writes of clients wait at one primary of the source, and refuses them. Changes settings only, no data. For one thread. */
-final class SourceWrites implements AutoCloseable {
+/** Lets the writes of clients wait at one primary of the upstream, and refuses them. Changes settings only, no data. For one thread. */
+final class UpstreamWrites implements AutoCloseable {
 
     /**
      * More replicas than a server has. A server that needs so many refuses all writes. What is above this number is the setting before, so
@@ -38,11 +38,11 @@ final class SourceWrites implements AutoCloseable {
     /** The slots that the server owned at the last offset; null if it is no cluster. */
     private @Nullable SlotSet slots;
 
-    SourceWrites(Server server, FollowPlan plan, LinkServices services) throws IOException {
+    UpstreamWrites(Server server, FollowPlan plan, LinkServices services) throws IOException {
         this.server = server;
         connection = services.nodes().openServer(server.address(), plan.tls(), new Login(plan.username(), plan.password()));
         try {
-            Map<String, String> facts = SourceServers.facts(connection.order("INFO", "server"));
+            Map<String, String> facts = UpstreamServers.facts(connection.order("INFO", "server"));
             version = version(facts.get("redis_version"));
             clustered = "cluster".equals(facts.get("redis_mode"));
         } catch (IOException e) {
@@ -99,7 +99,7 @@ final class SourceWrites implements AutoCloseable {
     }
 
     /**
-     * Lets the writes of all clients wait, and returns the offset behind the last write. A server that answers nothing during the pause
+     * Lets the writes of all clients wait, and returns the offset after the last write. A server that answers nothing during the pause
      * also gets the order to refuse writes afterwards, if it allows this.
      */
     long pause(int ms) throws IOException {
@@ -123,7 +123,7 @@ final class SourceWrites implements AutoCloseable {
         return new String[] {"CONFIG", "SET", replicas, Integer.toString(NEVER_ENOUGH + replicasBefore)};
     }
 
-    /** Runs requests in a transaction, and returns the end of the replication log behind them. */
+    /** Runs requests in a transaction, and returns the end of the replication log after them. */
     private long offsetAfter(List<String[]> requests) throws IOException {
         connection.order("MULTI");
         for (String[] request : requests) {
@@ -137,8 +137,8 @@ final class SourceWrites implements AutoCloseable {
                 throw new IOException(server + ": " + result.text());
             }
         }
-        slots = clustered ? SourceTopology.own(results.items().get(requests.size()).text()) : null;
-        Map<String, String> facts = SourceServers.facts(results.items().getLast().text());
+        slots = clustered ? UpstreamTopology.own(results.items().get(requests.size()).text()) : null;
+        Map<String, String> facts = UpstreamServers.facts(results.items().getLast().text());
         if (!"master".equals(facts.get("role"))) {
             throw new IOException(server + " is no longer a primary");
         }

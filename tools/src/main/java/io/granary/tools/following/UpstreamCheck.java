@@ -22,10 +22,10 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Examines a source before the copy. It reads the counters of the server and the types of some random keys, which takes the server
+ * Examines an upstream before the copy. It reads the counters of the server and the types of some random keys, which takes the server
  * milliseconds. So it misses types of rare keys. The copy itself names these.
  */
-public final class SourceCheck {
+public final class UpstreamCheck {
 
     private static final String STATISTICS = "cmdstat_";
     /** How many random keys of each database are examined. */
@@ -33,28 +33,28 @@ public final class SourceCheck {
     private static final Set<String> TYPES = Arrays.stream(ValueType.values()).map(ValueType::text).collect(Collectors.toUnmodifiableSet());
     private static final Set<String> NO_TYPES = Set.of("none", "");
 
-    private final Source source;
+    private final Upstream upstream;
     private final Connection target;
 
     /** @param target a connection to the databases that will get the keys */
-    public SourceCheck(Source source, Connection target) {
-        this.source = source;
+    public UpstreamCheck(Upstream upstream, Connection target) {
+        this.upstream = upstream;
         this.target = target;
     }
 
-    /** Fails if the source does not accept replicas, as many clouds do not. */
+    /** Fails if the upstream does not accept replicas, as many clouds do not. */
     public void requireReplication() throws IOException {
-        for (SourcePrimary primary : source.primaries()) {
+        for (UpstreamPrimary primary : upstream.primaries()) {
             String refusal = refusalOfReplicas(primary);
             if (!refusal.isEmpty()) {
                 throw new IOException(primary.address() + " accepts no replicas, as many clouds (" + refusal + "). "
-                        + (source.isCluster() ? "Export its RDB files, and use granary restore" : "Use granary import --copy"));
+                        + (upstream.isCluster() ? "Export its RDB files, and use granary restore" : "Use granary import --copy"));
             }
         }
     }
 
     /** Without arguments, PSYNC does nothing. A server that knows the command says that they are missing. */
-    private static String refusalOfReplicas(SourcePrimary primary) throws IOException {
+    private static String refusalOfReplicas(UpstreamPrimary primary) throws IOException {
         try {
             primary.connection().call("PSYNC");
         } catch (ErrorReply reply) {
@@ -72,27 +72,28 @@ public final class SourceCheck {
         }
     }
 
-    /** Fails if the source has keys in a database that the target does not have. */
+    /** Fails if the upstream has keys in a database that the target does not have. */
     public void requireDatabases() throws IOException {
-        for (SourcePrimary primary : source.primaries()) {
+        for (UpstreamPrimary primary : upstream.primaries()) {
             for (int database : Databases.withKeys(primary.info())) {
                 try {
                     target.call("SELECT", database);
                 } catch (ErrorReply _) {
-                    throw new IOException(primary.address() + " has keys in database " + database + ", and the target has no such database. "
-                            + "Set cluster-databases on its nodes, or add --standalone-server 1, which copies all databases into a server with 16 "
-                            + "databases inside the cluster");
+                    throw new IOException(primary.address() + " has keys in database " + database
+                            + ", and the target has no such database. "
+                            + "Set cluster-databases on its nodes, or add --standalone-server 1, which copies all databases into a "
+                            + "server with 16 databases inside the cluster");
                 }
             }
         }
         target.call("SELECT", 0);
     }
 
-    /** The modules of the source that Granary does not have. An application needs a module only if it uses its commands or types. */
+    /** The modules of the upstream that Granary does not have. An application needs a module only if it uses its commands or types. */
     public List<String> unknownModules() throws IOException {
         List<String> known = modules(target);
         List<String> unknown = new ArrayList<>();
-        for (SourcePrimary primary : source.primaries()) {
+        for (UpstreamPrimary primary : upstream.primaries()) {
             for (String name : modules(primary.connection())) {
                 if (!known.contains(name) && !unknown.contains(name) && hasCommands(name, primary.connection())) {
                     unknown.add(name);
@@ -129,18 +130,18 @@ public final class SourceCheck {
      */
     public List<String> advice() throws IOException {
         List<String> advice = new ArrayList<>();
-        for (SourcePrimary primary : source.primaries()) {
-            advice.add(SourceVersion.advice(primary));
-            advice.add(SourceScripts.advice(primary, countCalls(primary)));
+        for (UpstreamPrimary primary : upstream.primaries()) {
+            advice.add(UpstreamVersion.advice(primary));
+            advice.add(UpstreamScripts.advice(primary, countCalls(primary)));
         }
         return advice.stream().filter(text -> !text.isEmpty()).toList();
     }
 
-    /** What the source uses and Granary does not have: types first, each kind in the order of its names. */
+    /** What the upstream uses and Granary does not have: types first, each kind in the order of its names. */
     public List<Lack> lacks() throws IOException {
         SortedMap<String, Long> types = new TreeMap<>();
         SortedMap<String, Long> calls = new TreeMap<>();
-        for (SourcePrimary primary : source.primaries()) {
+        for (UpstreamPrimary primary : upstream.primaries()) {
             countTypes(primary).forEach((name, count) -> types.merge(name, count, Long::sum));
             countCalls(primary).forEach((name, count) -> calls.merge(name, count, Long::sum));
         }
@@ -151,7 +152,7 @@ public final class SourceCheck {
     }
 
     /** How many of some random keys have each type that Granary lacks. */
-    private static Map<String, Long> countTypes(SourcePrimary primary) throws IOException {
+    private static Map<String, Long> countTypes(UpstreamPrimary primary) throws IOException {
         Map<String, Long> types = new TreeMap<>();
         for (int database : Databases.withKeys(primary.info())) {
             try {
@@ -176,11 +177,12 @@ public final class SourceCheck {
         return types;
     }
 
-    private static Map<String, Long> countCalls(SourcePrimary primary) throws IOException {
+    private static Map<String, Long> countCalls(UpstreamPrimary primary) throws IOException {
         Map<String, Long> calls = new TreeMap<>();
         InfoText.parse(primary.connection().text("INFO", "commandstats")).fields().forEach((field, text) -> {
             if (field.startsWith(STATISTICS)) {
-                calls.put(field.substring(STATISTICS.length()).toLowerCase(Locale.ROOT), Long.parseLong(text.replaceAll("^calls=(\\d+).*$", "$1")));
+                calls.put(field.substring(STATISTICS.length()).toLowerCase(Locale.ROOT),
+                        Long.parseLong(text.replaceAll("^calls=(\\d+).*$", "$1")));
             }
         });
         return calls;
@@ -196,7 +198,7 @@ public final class SourceCheck {
             }
         }
         SortedMap<String, Lack> lacks = new TreeMap<>();
-        List<Frame> facts = facts(source.primaries().getFirst().connection(), lacking);
+        List<Frame> facts = facts(upstream.primaries().getFirst().connection(), lacking);
         for (int i = 0; i < lacking.size(); i++) {
             String flags = isUnknown(facts.get(i)) ? "write" : facts.get(i).items().get(2).items().stream().map(Frame::text)
                     .collect(Collectors.joining(" "));

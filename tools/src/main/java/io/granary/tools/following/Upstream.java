@@ -11,35 +11,35 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The server that is followed, or the primaries of the cluster that is followed. For one thread. */
-public final class Source implements AutoCloseable {
+public final class Upstream implements AutoCloseable {
 
-    private final List<SourcePrimary> primaries = new ArrayList<>();
+    private final List<UpstreamPrimary> primaries = new ArrayList<>();
     private final boolean cluster;
 
-    private Source(boolean cluster) {
+    private Upstream(boolean cluster) {
         this.cluster = cluster;
     }
 
     /** Connects to a server, or to all primaries of the cluster to which the server belongs. */
-    public static Source open(Address server, Access access) throws IOException {
-        SourcePrimary first = SourcePrimary.open(server, access);
-        Source source = new Source(first.info().text("cluster_enabled").equals("1"));
+    public static Upstream open(Address server, Access access) throws IOException {
+        UpstreamPrimary first = UpstreamPrimary.open(server, access);
+        Upstream upstream = new Upstream(first.info().text("cluster_enabled").equals("1"));
         try {
-            if (source.cluster) {
+            if (upstream.cluster) {
                 first.close();
-                source.connectToPrimaries(server, access);
+                upstream.connectToPrimaries(server, access);
             } else {
-                source.primaries.add(first);
+                upstream.primaries.add(first);
                 requirePrimary(first);
             }
-            return source;
+            return upstream;
         } catch (IOException | RuntimeException e) {
-            source.close();
+            upstream.close();
             throw e;
         }
     }
 
-    private static void requirePrimary(SourcePrimary server) throws IOException {
+    private static void requirePrimary(UpstreamPrimary server) throws IOException {
         if (!server.info().text("role").equals("master")) {
             Address primary = new Address(server.info().text("master_host"), (int) server.info().number("master_port"));
             throw new IOException(server.address() + " is a replica of " + primary + "; name " + primary);
@@ -53,7 +53,7 @@ public final class Source implements AutoCloseable {
         }
         for (NodeReport primary : survey.primaries()) {
             if (!primary.slots().isEmpty()) {
-                primaries.add(SourcePrimary.open(primary.address(), access));
+                primaries.add(UpstreamPrimary.open(primary.address(), access));
             }
         }
     }
@@ -62,13 +62,13 @@ public final class Source implements AutoCloseable {
         return cluster;
     }
 
-    List<SourcePrimary> primaries() {
+    List<UpstreamPrimary> primaries() {
         return primaries;
     }
 
     @Override
     public void close() throws IOException {
-        for (SourcePrimary primary : primaries) {
+        for (UpstreamPrimary primary : primaries) {
             primary.close();
         }
     }

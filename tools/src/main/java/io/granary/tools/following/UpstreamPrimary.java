@@ -6,13 +6,13 @@ import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.InfoText;
 import java.io.IOException;
 
-/** A connection to a primary of the source, and what the server has told about itself. For one thread. */
-record SourcePrimary(Address address, Connection connection, InfoText info) implements AutoCloseable {
+/** A connection to a primary of the upstream, and what the server has told about itself. For one thread. */
+record UpstreamPrimary(Address address, Connection connection, InfoText info) implements AutoCloseable {
 
-    static SourcePrimary open(Address address, Access access) throws IOException {
+    static UpstreamPrimary open(Address address, Access access) throws IOException {
         Connection connection = Connection.open(address, access);
         try {
-            return new SourcePrimary(address, connection, InfoText.parse(connection.text("INFO")));
+            return new UpstreamPrimary(address, connection, InfoText.parse(connection.text("INFO")));
         } catch (IOException e) {
             connection.close();
             throw e;

@@ -16,19 +16,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The primary that is followed, and its replicas. If the primary fails, one of them takes its place, and continues its replication log. The
  * runner knows them from INFO.
  */
-final class SourceServers {
+final class UpstreamServers {
 
     private static final int KNOWN_MAX = 32;
     private static final int ANSWER_MS = 2000;
     /**
-     * How long a server is remembered that is no replica any more. It may be the next primary: an operator promotes it, and then ends the former
-     * one. Later it may have become an independent copy.
+     * How long a server is remembered that is no replica any more. It may be the next primary: an operator promotes it, and then ends the
+     * former one. Later it may have become an independent copy.
      */
     private static final long FORGOTTEN_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final Pattern KEYS = Pattern.compile("^keys=(\\d{1,18})");
@@ -38,7 +39,8 @@ final class SourceServers {
 
         /** Returns null if this is no address. Tools that copy the data have port 0. */
         static @Nullable Server of(@Nullable String host, @Nullable String port) {
-            return host == null || host.isEmpty() || port == null || !port.matches("[1-9]\\d{0,4}") ? null : new Server(host, Integer.parseInt(port));
+            return host == null || host.isEmpty() || port == null || !port.matches("[1-9]\\d{0,4}") ? null
+                    : new Server(host, Integer.parseInt(port));
         }
 
         InetSocketAddress address() {
@@ -53,7 +55,7 @@ final class SourceServers {
 
     private final FollowPlan plan;
     private final LinkServices services;
-    /** The server that the source, or the operator, has named as the primary. It need not know the replication ID of the copy. */
+    /** The server that the upstream, or the operator, has named as the primary. It need not know the replication ID of the copy. */
     private volatile Server named;
     /** The present primary first. */
     private volatile List<Server> known;
@@ -61,18 +63,20 @@ final class SourceServers {
     @GuardedBy("this")
     private final Map<Server, Long> seenNanos = new LinkedHashMap<>();
 
-    /** @param known the servers of an earlier runner */
-    SourceServers(FollowPlan plan, SourceShard shard, LinkServices services, List<Server> known) {
+    UpstreamServers(FollowPlan plan, UpstreamShard shard, LinkServices services) {
         this.plan = plan;
         this.services = services;
         named = shard.servers().getFirst();
-        Set<Server> all = new LinkedHashSet<>(known);
-        all.addAll(shard.servers());
-        this.known = List.copyOf(all);
+        known = List.copyOf(shard.servers());
     }
 
-    /** The source says which servers the shard has now. */
-    void told(SourceShard shard) {
+    /** Prefers the servers that an earlier runner knew, because the named one may have failed. */
+    synchronized void inherit(List<Server> earlier) {
+        known = Stream.concat(earlier.stream(), known.stream()).distinct().toList();
+    }
+
+    /** The upstream says which servers the shard has now. */
+    synchronized void told(UpstreamShard shard) {
         Server primary = shard.servers().getFirst();
         if (!primary.equals(named)) {
             named = primary;
@@ -113,7 +117,8 @@ final class SourceServers {
                     if (primary != null) {
                         open.addFirst(primary);
                     }
-                } else if (id == null || server.equals(named) || id.equals(facts.get("master_replid")) || id.equals(facts.get("master_replid2"))) {
+                } else if (id == null || server.equals(named) || id.equals(facts.get("master_replid"))
+                        || id.equals(facts.get("master_replid2"))) {
                     remember(server, facts);
                     return server;
                 }
@@ -125,7 +130,7 @@ final class SourceServers {
     }
 
     /** Asks the present primary for its replicas. Returns the end of its log, or -1 if it does not answer. */
-    long look() {
+    long poll() {
         Server primary = present();
         try {
             Map<String, String> facts = ask(primary, "replication");

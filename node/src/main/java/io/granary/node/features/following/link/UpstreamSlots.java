@@ -1,7 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.FollowPlan;
-import io.granary.node.features.following.link.SourceServers.Server;
+import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.ByteConnection;
 import io.granary.node.network.Login;
 import io.granary.resp.Frame;
@@ -20,10 +20,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads whole slots from a primary of the source, with ordinary commands. One transaction reads the values of all keys of a slot and the
+ * Reads whole slots from a primary of the upstream, with ordinary commands. One transaction reads the values of all keys of a slot and the
  * end of the replication log. So the values are exactly those at this offset. For one thread.
  */
-final class SourceSlots implements AutoCloseable {
+final class UpstreamSlots implements AutoCloseable {
 
     private static final int PIECE_BYTES = 64 * 1024;
     /** A slot may take this fraction of the heap. */
@@ -40,7 +40,8 @@ final class SourceSlots implements AutoCloseable {
     private static final SlotTags TAGS = new SlotTags();
 
     private final ByteConnection connection;
-    private final FrameDecoder decoder = new FrameDecoder((int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_SLOT), DEPTH_MAX);
+    private final FrameDecoder decoder = new FrameDecoder((int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_SLOT),
+            DEPTH_MAX);
     private final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
     private final byte[] lifetime;
     private final boolean hasExpiryTimes;
@@ -50,7 +51,7 @@ final class SourceSlots implements AutoCloseable {
     /**
      * All keys of a slot.
      *
-     * @param id the replication ID of the source
+     * @param id the replication ID of the upstream
      * @param offset the end of its log
      */
     record Content(String id, long offset, List<Value> values) {}
@@ -105,7 +106,7 @@ final class SourceSlots implements AutoCloseable {
         }
     }
 
-    SourceSlots(Server server, FollowPlan plan, LinkServices services) throws IOException {
+    UpstreamSlots(Server server, FollowPlan plan, LinkServices services) throws IOException {
         connection = services.nodes().openBytes(server.address(), plan.tls());
         try {
             Login login = new Login(plan.username(), plan.password());
@@ -114,7 +115,7 @@ final class SourceSlots implements AutoCloseable {
                 next();
             }
             connection.send(RequestEncoder.encode("INFO", "server"));
-            hasExpiryTimes = SourceWrites.version(SourceServers.facts(next().text()).get("redis_version")) >= VERSION_WITH_EXPIRY_TIMES;
+            hasExpiryTimes = UpstreamWrites.version(UpstreamServers.facts(next().text()).get("redis_version")) >= VERSION_WITH_EXPIRY_TIMES;
             lifetime = bytes(hasExpiryTimes ? "PEXPIRETIME" : "PTTL");
             connection.send(RequestEncoder.encode("INFO", "keyspace"));
             databases = databases(next());
@@ -135,7 +136,7 @@ final class SourceSlots implements AutoCloseable {
     /** The databases with keys, and the first one. */
     private static List<Integer> databases(Frame keyspace) {
         List<Integer> databases = new ArrayList<>(List.of(0));
-        SourceServers.facts(keyspace.text()).keySet().stream().filter(name -> name.matches("db[1-9]\\d{0,6}"))
+        UpstreamServers.facts(keyspace.text()).keySet().stream().filter(name -> name.matches("db[1-9]\\d{0,6}"))
                 .forEach(name -> databases.add(Integer.parseInt(name.substring(2))));
         return databases;
     }
@@ -155,8 +156,8 @@ final class SourceSlots implements AutoCloseable {
     }
 
     /**
-     * Asks for all keys of some slots. If they have many keys, this asks only for the first of these slots. The answers come in the order of the
-     * questions: see {@link #answer}.
+     * Asks for all keys of some slots. If they have many keys, this asks only for the first of these slots. The answers come in the order
+     * of the questions: see {@link #answer}.
      */
     List<Question> ask(List<Integer> slots) throws IOException {
         ByteArrayOutputStream names = new ByteArrayOutputStream();
@@ -172,7 +173,7 @@ final class SourceSlots implements AutoCloseable {
             List<Names> found = new ArrayList<>();
             for (int database : databases) {
                 requireSelected();
-                found.add(new Names(database, require(next()).items().stream().map(SourceSlots::bytes).toList()));
+                found.add(new Names(database, require(next()).items().stream().map(UpstreamSlots::bytes).toList()));
             }
             Question question = new Question(slot, found);
             if (question.keys() > KEYS_MAX) {
@@ -250,7 +251,7 @@ final class SourceSlots implements AutoCloseable {
             return null;
         }
         List<Frame> items = results.items();
-        Map<String, String> replication = SourceServers.facts(items.get(items.size() - 2).text());
+        Map<String, String> replication = UpstreamServers.facts(items.get(items.size() - 2).text());
         if (!databases(items.get(items.size() - 3)).equals(databases) || !"master".equals(replication.get("role"))) {
             throw new IOException("the source has changed");
         }
@@ -268,12 +269,14 @@ final class SourceSlots implements AutoCloseable {
                 Frame payload = items.get(at++);
                 long lifetimeMs = Long.parseLong(items.get(at++).text());
                 if (payload instanceof Frame.Bulk bulk) {
-                    values.add(new Value(names.database(), key, bulk.bytes(), lifetimeMs < 0 || hasExpiryTimes ? lifetimeMs : nowMs + lifetimeMs));
+                    values.add(new Value(names.database(), key, bulk.bytes(), lifetimeMs < 0 || hasExpiryTimes ? lifetimeMs
+                            : nowMs + lifetimeMs));
                 }
             }
         }
         return new Content(
-                String.valueOf(replication.get("master_replid")), Long.parseLong(String.valueOf(replication.get("master_repl_offset"))), values);
+                String.valueOf(replication.get("master_replid")), Long.parseLong(String.valueOf(replication.get("master_repl_offset"))),
+                values);
     }
 
     /** Why a slot could not be read at last. */

@@ -2,7 +2,7 @@ package io.granary.node.features.following.link;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.features.following.FollowPlan;
-import io.granary.node.features.following.link.SourceServers.Server;
+import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
 import io.granary.slots.Slot;
@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Which primaries the source has, and which slots each of them owns. The source is asked once a second. */
-final class SourceTopology {
+/** Which primaries the upstream has, and which slots each of them owns. The upstream is asked once a second. */
+final class UpstreamTopology {
 
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int ANSWER_MS = 2000;
@@ -34,11 +34,11 @@ final class SourceTopology {
     private final Set<Server> known = new LinkedHashSet<>();
     private long askedNanos;
     private boolean asking;
-    private List<SourceShard> latest = List.of();
+    private List<UpstreamShard> latest = List.of();
     private @Nullable String problem;
 
     /** @param earlier the servers that an earlier runner knew */
-    SourceTopology(FollowPlan plan, LinkServices services, List<Server> earlier) {
+    UpstreamTopology(FollowPlan plan, LinkServices services, List<Server> earlier) {
         this.plan = plan;
         this.services = services;
         known.add(new Server(plan.host(), plan.port()));
@@ -46,8 +46,8 @@ final class SourceTopology {
         askedNanos = services.clock().nanos() - PERIOD_NANOS;
     }
 
-    /** The shards to follow; empty if they are not known yet. Asks the source again if it is time for that. */
-    synchronized List<SourceShard> shards() {
+    /** The shards to follow; empty if they are not known yet. Asks the upstream again if it is time for that. */
+    synchronized List<UpstreamShard> shards() {
         long now = services.clock().nanos();
         if (!asking && now - askedNanos >= PERIOD_NANOS) {
             asking = true;
@@ -66,7 +66,8 @@ final class SourceTopology {
     }
 
     /**
-     * Sets the servers of a source without cluster mode. A former replica may have become an independent copy, so the others are forgotten.
+     * Sets the servers of an upstream without cluster mode. A former replica may have become an independent copy, so the others are
+     * forgotten.
      */
     synchronized void only(List<Server> servers) {
         known.clear();
@@ -85,7 +86,7 @@ final class SourceTopology {
     }
 
     private void ask() {
-        List<SourceShard> found = List.of();
+        List<UpstreamShard> found = List.of();
         String reason = null;
         List<Server> servers;
         synchronized (this) {
@@ -110,21 +111,21 @@ final class SourceTopology {
         }
     }
 
-    private List<SourceShard> ask(Server server) throws IOException {
+    private List<UpstreamShard> ask(Server server) throws IOException {
         try (NodeConnection connection = services.nodes().openServer(
                 server.address(), plan.tls(), new Login(plan.username(), plan.password()))) {
             if (!connection.order(ANSWER_MS, "INFO", "cluster").contains("cluster_enabled:1")) {
                 // this may be a replica: the link finds the primary
-                return List.of(SourceShard.only(known()));
+                return List.of(UpstreamShard.only(known()));
             }
-            List<SourceShard> shards = parse(connection.order(ANSWER_MS, "CLUSTER", "NODES"), server);
+            List<UpstreamShard> shards = parse(connection.order(ANSWER_MS, "CLUSTER", "NODES"), server);
             requireOther(shards, server);
             return shards;
         }
     }
 
     /** A cluster that followed itself would delete its keys. */
-    private void requireOther(List<SourceShard> shards, Server server) throws IOException {
+    private void requireOther(List<UpstreamShard> shards, Server server) throws IOException {
         ClusterView view = services.view().get();
         if (view.nodes().stream().anyMatch(node -> shards.stream().anyMatch(shard -> shard.id().equals(node.id().hex())))) {
             throw new IOException(server + " is a node of this cluster, which cannot follow itself");
@@ -136,7 +137,7 @@ final class SourceTopology {
      *
      * @param asked the server that has answered. It may not know its own host
      */
-    static List<SourceShard> parse(String nodes, Server asked) throws IOException {
+    static List<UpstreamShard> parse(String nodes, Server asked) throws IOException {
         Map<String, List<Server>> servers = new HashMap<>();
         Map<String, SlotSet> owners = new HashMap<>();
         for (boolean primaries : new boolean[] {true, false}) {
@@ -157,7 +158,8 @@ final class SourceTopology {
             }
         }
         return owners.entrySet().stream().filter(owner -> !owner.getValue().isEmpty())
-                .map(owner -> new SourceShard(owner.getKey(), owner.getValue(), List.copyOf(servers.getOrDefault(owner.getKey(), List.of())))).toList();
+                .map(owner -> new UpstreamShard(owner.getKey(), owner.getValue(),
+                List.copyOf(servers.getOrDefault(owner.getKey(), List.of())))).toList();
     }
 
     /** The slots of the server that has answered CLUSTER NODES. Fails if some of them are moving key by key. */

@@ -3,14 +3,14 @@ package io.granary.node.features.following.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.granary.node.features.following.link.SourceServers.Server;
+import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** What the runner reads from CLUSTER NODES of a source. */
-class SourceTopologyTest {
+class UpstreamTopologyTest {
 
     private static final Server ASKED = new Server("10.0.0.1", 7001);
 
@@ -23,21 +23,21 @@ class SourceTopologyTest {
                 ddd 10.0.0.4:7004@17004 master - 0 0 4 connected
                 eee 10.0.0.5:7005@17005 slave,fail aaa 0 0 2 disconnected
                 """;
-        assertThat(SourceTopology.parse(nodes, ASKED)).containsExactlyInAnyOrder(
-                new SourceShard("bbb", SlotSet.range(0, 5460).plus(SlotSet.of(10923)), List.of(ASKED, new Server("10.0.0.3", 7003))),
-                new SourceShard("aaa", SlotSet.range(5461, 10922), List.of(new Server("10.0.0.2", 7002))));
+        assertThat(UpstreamTopology.parse(nodes, ASKED)).containsExactlyInAnyOrder(
+                new UpstreamShard("bbb", SlotSet.range(0, 5460).plus(SlotSet.of(10923)), List.of(ASKED, new Server("10.0.0.3", 7003))),
+                new UpstreamShard("aaa", SlotSet.range(5461, 10922), List.of(new Server("10.0.0.2", 7002))));
     }
 
     @Test
     void aPrimaryThatMayHaveFailedStillOwnsItsSlots() throws IOException {
-        assertThat(SourceTopology.parse("aaa 10.0.0.2:7002@17002 master,fail? - 0 0 2 connected 0-16383\n", ASKED)).hasSize(1);
-        assertThat(SourceTopology.parse("aaa 10.0.0.2:7002@17002 master,fail - 0 0 2 connected 0-16383\n", ASKED)).hasSize(1);
+        assertThat(UpstreamTopology.parse("aaa 10.0.0.2:7002@17002 master,fail? - 0 0 2 connected 0-16383\n", ASKED)).hasSize(1);
+        assertThat(UpstreamTopology.parse("aaa 10.0.0.2:7002@17002 master,fail - 0 0 2 connected 0-16383\n", ASKED)).hasSize(1);
     }
 
     @Test
     void anotherAnswerIsRefused() {
-        assertThatThrownBy(() -> SourceTopology.parse("hello\n", ASKED)).isInstanceOf(IOException.class);
-        assertThatThrownBy(() -> SourceTopology.parse("aaa 10.0.0.2:7002@17002 master - 0 0 2 connected 0-99999\n", ASKED))
+        assertThatThrownBy(() -> UpstreamTopology.parse("hello\n", ASKED)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> UpstreamTopology.parse("aaa 10.0.0.2:7002@17002 master - 0 0 2 connected 0-99999\n", ASKED))
                 .isInstanceOf(IOException.class);
     }
 }
