@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /** A connection over which the test orders a node to do something, as an operator would. */
 final class NodeConnection implements AutoCloseable {
 
-    private static final int TIMEOUT_MS = 10_000;
+    /** A node may wait ten seconds for another node before it answers. */
+    private static final int TIMEOUT_MS = (int) TestCluster.TIMEOUT.toMillis();
 
     private final EmbeddedNode node;
     private final Socket socket = new Socket();

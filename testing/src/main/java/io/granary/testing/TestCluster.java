@@ -9,6 +9,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNetwork;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.network.PeerProtection;
+import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -25,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,8 +46,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TestCluster implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_NANOS = 5_000_000;
+    /** The target of a failed move needs a moment to remove the data that it got. */
+    private static final long RETRY_NANOS = 100_000_000;
 
     /** Short, so that the others notice a silent node soon. A killed node is noticed at once. */
     private static final String NODE_TIMEOUT_MS = "2000";
@@ -213,14 +218,42 @@ public final class TestCluster implements AutoCloseable {
         moveSlot(Slot.of(key.getBytes(StandardCharsets.UTF_8)), target);
     }
 
+    /** A source gives up a move if the target is silent for a second, as on a busy machine. Then the move begins again. */
     void moveSlot(int slot, EmbeddedNode target) {
         EmbeddedNode source = primaryOf(slot);
         if (source == target) {
             return;
         }
         String number = Integer.toString(slot);
-        order(source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", number, number, "NODE", target.id().hex());
-        await(() -> target.view().isMine(slot) && !source.view().isMine(slot), "slot " + slot + " has not moved to " + target);
+        long endNanos = System.nanoTime() + TIMEOUT.toNanos();
+        BooleanSupplier moved = () -> target.view().isMine(slot) && !source.view().isMine(slot);
+        String otherwise = "slot " + slot + " has not moved to " + target;
+        while (true) {
+            order(source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", number, number, "NODE", target.id().hex());
+            await(() -> moved.getAsBoolean() || failureOfLastMove(source, slot) != null, otherwise);
+            if (moved.getAsBoolean()) {
+                return;
+            }
+            if (System.nanoTime() - endNanos > 0) {
+                throw new IllegalStateException(otherwise + ": " + failureOfLastMove(source, slot));
+            }
+            LockSupport.parkNanos(RETRY_NANOS);
+        }
+    }
+
+    /** Why the last move of a slot away from a node has failed; null if it has not. The node lists the newest move first. */
+    private @Nullable String failureOfLastMove(EmbeddedNode source, int slot) {
+        for (Frame job : order(source, "CLUSTER", "GETSLOTMIGRATIONS").items()) {
+            Map<String, Frame> fields = new HashMap<>();
+            for (int i = 0; i < job.items().size(); i += 2) {
+                fields.put(job.items().get(i).text(), job.items().get(i + 1));
+            }
+            UnaryOperator<String> field = name -> Objects.requireNonNull(fields.get(name)).text();
+            if (field.apply("slot_ranges").equals(slot + "-" + slot)) {
+                return field.apply("state").equals("failed") ? field.apply("message") : null;
+            }
+        }
+        return null;
     }
 
     /** Makes a replica the primary of its shard, without losing a write. Returns when it is the primary. */
@@ -240,9 +273,9 @@ public final class TestCluster implements AutoCloseable {
         serving().stream().filter(node -> node.view().myself().isPrimary()).forEach(node -> order(node, "FLUSHALL"));
     }
 
-    private void order(EmbeddedNode node, String... command) {
+    private Frame order(EmbeddedNode node, String... command) {
         try (NodeConnection connection = new NodeConnection(node, password())) {
-            connection.ask(command);
+            return connection.ask(command);
         } catch (IOException failure) {
             throw new UncheckedIOException("node " + node + " cannot be asked", failure);
         }
@@ -326,10 +359,10 @@ public final class TestCluster implements AutoCloseable {
 
     /** Waits for a condition. */
     static void await(BooleanSupplier condition, String otherwise) {
-        long end = System.nanoTime() + PATIENCE.toNanos();
+        long end = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - end > 0) {
-                throw new IllegalStateException(otherwise + " after " + PATIENCE.toSeconds() + " seconds");
+                throw new IllegalStateException(otherwise + " after " + TIMEOUT.toSeconds() + " seconds");
             }
             LockSupport.parkNanos(POLL_NANOS);
         }

@@ -2,7 +2,6 @@ package io.granary.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -10,21 +9,20 @@ import org.junit.jupiter.api.Test;
 @Tag("system")
 class ChaosTest {
 
+    private static final int FAULTS = 3;
+
     private static List<String> faults(long seed) {
-        try (TestCluster cluster = TestCluster.start(3, 1); Chaos chaos = cluster.seed(seed).chaos(Duration.ofSeconds(4))) {
-            chaos.await();
+        try (TestCluster cluster = TestCluster.start(3, 1)) {
+            Chaos chaos = cluster.seed(seed).chaos(TestCluster.TIMEOUT);
+            TestCluster.await(() -> chaos.faults().size() >= FAULTS, "too few faults have happened");
+            chaos.close();
             cluster.awaitOk();
-            return chaos.faults();
+            return chaos.faults().subList(0, FAULTS);
         }
     }
 
     @Test
     void theSameSeedGivesTheSameFaultsInTheSameOrder() {
-        List<String> first = faults(7);
-        List<String> second = faults(7);
-        int both = Math.min(first.size(), second.size());
-
-        assertThat(both).isPositive();
-        assertThat(first.subList(0, both)).isEqualTo(second.subList(0, both));
+        assertThat(faults(7)).isEqualTo(faults(7));
     }
 }

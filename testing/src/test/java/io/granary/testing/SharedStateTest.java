@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisDataException;
@@ -16,6 +17,7 @@ import redis.clients.jedis.resps.LibraryInfo;
 
 /** Users, functions and settings that are changed on two nodes while the network between them is cut. */
 @GranaryTest(primaries = 3, replicasEach = 0, directives = {"--cluster-shared", "users functions settings", "--cluster-node-timeout", "2000"})
+@Tag("system")
 class SharedStateTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

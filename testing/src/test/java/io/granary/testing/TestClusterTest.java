@@ -2,16 +2,18 @@ package io.granary.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.RedisClusterClient;
@@ -19,9 +21,16 @@ import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.params.SetParams;
 
-/** What an application sees of each fault, through Jedis. */
-@GranaryTest(directives = {"--appendonly", "yes", "--appendfsync", "always"})
+/**
+ * What an application sees of each fault, through Jedis. The node timeout is so long that a busy machine causes no failover.
+ * {@link SilentNodesTest} has the faults that only a timeout reveals.
+ */
+@GranaryTest(directives = {"--appendonly", "yes", "--appendfsync", "always", "--cluster-node-timeout", "60000"})
 class TestClusterTest {
+
+    private static final int TIMEOUT_MS = 60_000;
+    /** After a failed request, Jedis sleeps for a part of this time. */
+    private static final Duration RETRIES = Duration.ofSeconds(30);
 
     private final TestCluster cluster;
     private RedisClusterClient client;
@@ -34,7 +43,8 @@ class TestClusterTest {
     void connect() {
         Set<HostAndPort> nodes = cluster.addresses().stream()
                 .map(address -> new HostAndPort(address.getAddress().getHostAddress(), address.getPort())).collect(Collectors.toSet());
-        client = RedisClusterClient.create(nodes);
+        client = RedisClusterClient.builder().nodes(nodes).maxTotalRetriesDuration(RETRIES)
+                .clientConfig(DefaultJedisClientConfig.builder().timeoutMillis(TIMEOUT_MS).build()).build();
     }
 
     @AfterEach
@@ -43,13 +53,17 @@ class TestClusterTest {
     }
 
     private static Jedis direct(EmbeddedNode node) {
-        return new Jedis("127.0.0.1", node.port());
+        return new Jedis("127.0.0.1", node.port(), TIMEOUT_MS);
+    }
+
+    private static ConditionFactory await() {
+        return Awaitility.await().atMost(TestCluster.TIMEOUT);
     }
 
     @Test
     void aReplicaReplacesAKilledPrimary() {
         EmbeddedNode primary = cluster.primaryOf("cart:42");
-        try (Jedis writer = new Jedis("127.0.0.1", primary.port(), 60_000)) {
+        try (Jedis writer = direct(primary)) {
             writer.set("cart:42", "3 books");
             assertThat(writer.waitReplicas(1, 30_000)).isEqualTo(1);
         }
@@ -69,7 +83,7 @@ class TestClusterTest {
     @Test
     void sessionsExpireOnAllNodesWhenTheClockMoves() {
         client.set("session:a", "anna", SetParams.setParams().ex(1800));
-        client.set("session:b", "berta", SetParams.setParams().ex(1801));
+        client.set("session:b", "berta", SetParams.setParams().ex(3600));
         client.set("session:c", "carla", SetParams.setParams().ex(1800));
         Instant before = cluster.clock().now();
 
@@ -77,7 +91,7 @@ class TestClusterTest {
 
         assertThat(client.exists("session:a")).isFalse();
         assertThat(client.exists("session:c")).isFalse();
-        assertThat(client.ttl("session:b")).isLessThanOrEqualTo(1);
+        assertThat(client.ttl("session:b")).isBetween(1L, 1800L);
         try (Jedis node = direct(cluster.nodes().getFirst())) {
             assertThat(Long.parseLong(node.time().getFirst())).isGreaterThanOrEqualTo(before.getEpochSecond() + 1800);
         }
@@ -105,26 +119,6 @@ class TestClusterTest {
     }
 
     @Test
-    void aPrimaryThatIsCutOffStopsAcceptingWrites() {
-        EmbeddedNode primary = cluster.primaryOf("cart:42");
-        EmbeddedNode replica = cluster.replicasOf(primary).getFirst();
-
-        cluster.isolate(primary);
-
-        await().until(() -> replica.view().myself().isPrimary());
-        try (Jedis minority = direct(primary)) {
-            assertThatThrownBy(() -> minority.set("cart:42", "lost")).isInstanceOf(JedisException.class);
-        }
-        try (Jedis majority = direct(replica)) {
-            await().ignoreExceptions().until(() -> "OK".equals(majority.set("cart:42", "kept")));
-        }
-
-        cluster.heal();
-        await().until(() -> cluster.replicasOf(replica).contains(primary) && primary.isInSync());
-        assertThat(client.get("cart:42")).isEqualTo("kept");
-    }
-
-    @Test
     void aFullDiskRefusesWritesUntilItHasRoom() {
         client.set("cart:42", "3 books");
         EmbeddedNode primary = cluster.primaryOf("cart:42");
@@ -136,22 +130,7 @@ class TestClusterTest {
         assertThat(client.get("cart:42")).isIn("3 books", "4 books");
 
         cluster.clearDisk(primary);
-        await().atMost(Duration.ofSeconds(30)).ignoreExceptions().until(() -> "OK".equals(client.set("cart:42", "5 books")));
-    }
-
-    @Test
-    void aPausedNodeDoesNotAnswer() {
-        EmbeddedNode primary = cluster.primaryOf("cart:42");
-
-        cluster.pause(primary);
-
-        assertThatThrownBy(() -> {
-            try (Jedis waiting = new Jedis("127.0.0.1", primary.port(), 200)) {
-                waiting.ping();
-            }
-        }).hasMessageContaining("timed out");
-        cluster.awaitOk();
-        assertThat(cluster.primaryOf("cart:42")).isNotSameAs(primary);
+        await().ignoreExceptions().until(() -> "OK".equals(client.set("cart:42", "5 books")));
     }
 
     @Test

@@ -1,0 +1,84 @@
+package io.granary.testing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.embedded.EmbeddedNode;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.Protocol;
+import redis.clients.jedis.util.SafeEncoder;
+
+/** What an application sees of nodes that are paused or cut off, with the short node timeout that a test cluster has by default. */
+@Tag("system")
+@GranaryTest
+class SilentNodesTest {
+
+    private static Jedis direct(EmbeddedNode node) {
+        return new Jedis("127.0.0.1", node.port(), (int) TestCluster.TIMEOUT.toMillis());
+    }
+
+    @Test
+    void aPrimaryThatIsCutOffStopsAcceptingWrites(TestCluster cluster) {
+        EmbeddedNode primary = cluster.primaryOf("cart:42");
+        EmbeddedNode replica = cluster.replicasOf(primary).getFirst();
+
+        cluster.isolate(primary);
+
+        await().atMost(TestCluster.TIMEOUT).until(() -> replica.view().myself().isPrimary());
+        try (Jedis minority = direct(primary)) {
+            assertThatThrownBy(() -> minority.set("cart:42", "lost")).hasMessageStartingWith("CLUSTERDOWN");
+        }
+        try (Jedis majority = direct(replica)) {
+            await().atMost(TestCluster.TIMEOUT).ignoreExceptions().until(() -> "OK".equals(majority.set("cart:42", "kept")));
+        }
+
+        cluster.heal();
+        await().atMost(TestCluster.TIMEOUT).until(() -> cluster.replicasOf(replica).contains(primary) && primary.isInSync());
+        try (Jedis owner = direct(replica)) {
+            assertThat(owner.get("cart:42")).isEqualTo("kept");
+        }
+    }
+
+    @Test
+    void aPausedNodeDoesNotAnswer(TestCluster cluster) {
+        EmbeddedNode primary = cluster.primaryOf("cart:42");
+
+        cluster.pause(primary);
+
+        assertThatThrownBy(() -> {
+            try (Jedis waiting = new Jedis("127.0.0.1", primary.port(), 200)) {
+                waiting.ping();
+            }
+        }).hasMessageContaining("timed out");
+        cluster.awaitOk();
+        assertThat(cluster.primaryOf("cart:42")).isNotSameAs(primary);
+    }
+
+    @Test
+    void aSlotMovesAlthoughItsTargetWasSilent() {
+        try (TestCluster cluster = TestCluster.start(2, 0, "--cluster-node-timeout", "600000", "--repl-timeout", "1")) {
+            EmbeddedNode source = cluster.primaryOf("cart:42");
+            EmbeddedNode target = cluster.nodes().stream().filter(node -> node != source).findFirst().orElseThrow();
+            try (Jedis old = direct(source); Jedis next = direct(target)) {
+                old.set("cart:42", "3 books");
+                cluster.pause(target);
+
+                CompletableFuture<Void> move = CompletableFuture.runAsync(() -> cluster.moveSlotOf("cart:42", target));
+                await().atMost(TestCluster.TIMEOUT).until(() -> move.isDone() || moves(old).contains("failed"));
+                cluster.resume(target);
+                move.join();
+
+                assertThat(moves(old)).contains("failed");
+                assertThat(next.get("cart:42")).isEqualTo("3 books");
+            }
+        }
+    }
+
+    private static String moves(Jedis node) {
+        return SafeEncoder.encodeObject(node.sendCommand(Protocol.Command.CLUSTER, "GETSLOTMIGRATIONS")).toString();
+    }
+}
