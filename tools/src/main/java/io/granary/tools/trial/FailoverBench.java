@@ -176,11 +176,11 @@ public final class FailoverBench implements Runnable {
     }
 
     private void print(String row, Story story, Partitions.Cut cut) {
-        out.printf(Locale.ROOT, "%s%s | | %s; behind the cut %d acknowledged, the last after %.0f ms,"
+        out.printf(Locale.ROOT, "%s%s | | %s; after the cut %d acknowledged, the last after %.0f ms,"
                         + " %d of them after the takeover; %d refused; %d acknowledged writes lost,"
                         + " of those that a replica had confirmed %d |%n",
                 row, story.tookOver() ? String.format(Locale.ROOT, "%.0f ms", story.tookOverMs()) : "no takeover",
-                cut.name().toLowerCase(Locale.ROOT).replace('_', ' '), story.behind(), story.lastBehindMs(), story.stale(),
+                cut.name().toLowerCase(Locale.ROOT).replace('_', ' '), story.acknowledged(), story.lastSentMs(), story.stale(),
                 story.refused(), story.loss().lost(), story.loss().broken());
     }
 

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 /** Trials in which the network separates a primary from all other nodes, including its replica, but not from its client. */
 public final class Partitions {
 
-    private static final int PATIENCE_SECONDS = 90;
+    private static final int TIMEOUT_SECONDS = 90;
     private static final int WARM_WRITES = 200;
 
     private Partitions() {}
@@ -32,15 +32,15 @@ public final class Partitions {
      *
      * @param tookOver whether the replica became primary while the network was cut
      * @param tookOverMs from the cut until the replica accepted a write
-     * @param behind writes that the cut-off primary acknowledged after the cut
-     * @param lastBehindMs from the cut until the last of these writes
-     * @param stale how many of them were acknowledged after the replica had accepted a write
+     * @param acknowledged writes that were sent after the cut, and that the cut-off primary acknowledged
+     * @param lastSentMs from the cut until the last of these writes was sent
+     * @param stale how many of them were sent after the replica had accepted a write
      * @param refused how often the cut-off primary answered CLUSTERDOWN or MOVED
      * @param loss the writes that were acknowledged on either side of the cut, but are missing on the final primary of the
      *     shard
      */
     public record Story(
-            boolean tookOver, double tookOverMs, int behind, double lastBehindMs, int stale, int refused, Loss loss) {}
+            boolean tookOver, double tookOverMs, int acknowledged, double lastSentMs, int stale, int refused, Loss loss) {}
 
     /**
      * Separates a primary from the other nodes while a client writes to it. Waits until the primary refuses the client and, if
@@ -54,11 +54,11 @@ public final class Partitions {
         TrialNode victim = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(victim);
         String tag = TrialCluster.tagOf(victim);
-        Deadline deadline = Deadline.inSeconds(PATIENCE_SECONDS);
+        Deadline deadline = Deadline.inSeconds(TIMEOUT_SECONDS);
         try (Writer writer = Writer.startFaithful(tag, victim)) {
-            TrialCluster.require(deadline.await(() -> writer.count() > WARM_WRITES), "the writer does not get going");
-            long struck = System.nanoTime();
+            TrialCluster.require(deadline.await(() -> writer.confirmed() > WARM_WRITES), "the writer does not get going");
             apply(cut, network, cluster.nodes().size(), cluster.nodes().indexOf(victim));
+            long struck = System.nanoTime();
             boolean takesOver = cut != Cut.DEAF;
             long tookOver = takesOver ? Trials.awaitWrites(replica, tag, deadline) : System.nanoTime();
             TrialCluster.require(deadline.await(() -> refused(writer) > 0), victim + " refuses no writes");
@@ -70,9 +70,9 @@ public final class Partitions {
             TrialCluster.require(deadline.await(() -> writer.count() > before + WARM_WRITES), "no writes after healing");
             writer.stop();
             TrialNode owner = cluster.ownerOf(victim);
-            List<Long> behind = writer.acknowledgedBy(victim, struck, healed);
-            return new Story(owner == replica, (tookOver - struck) / 1e6, behind.size(),
-                    behind.isEmpty() ? 0 : (behind.getLast() - struck) / 1e6,
+            List<Long> sent = writer.acknowledgedBy(victim, struck, healed);
+            return new Story(owner == replica, (tookOver - struck) / 1e6, sent.size(),
+                    sent.isEmpty() ? 0 : (sent.getLast() - struck) / 1e6,
                     takesOver ? writer.acknowledgedBy(victim, tookOver, healed).size() : 0, refused, writer.lost(owner));
         } finally {
             network.heal();

@@ -19,7 +19,6 @@ public final class Trials {
     private static final long PROBE_NANOS = 2_000_000;
     private static final int HANDOVER_SECONDS = 6;
     private static final int WARM_WRITES = 200;
-    private static final int CALM_NANOS = 300_000_000;
 
     private Trials() {}
 
@@ -61,13 +60,13 @@ public final class Trials {
         try (Writer writer = Writer.start(tag, cluster, victim);
                 Writer elsewhere = Writer.start(TrialCluster.tagOf(other), cluster, other)) {
             Deadline deadline = Deadline.inSeconds(TAKEOVER_SECONDS);
-            TrialCluster.require(deadline.await(() -> writer.count() > WARM_WRITES && elsewhere.count() > WARM_WRITES),
+            TrialCluster.require(deadline.await(() -> writer.confirmed() > WARM_WRITES && elsewhere.count() > WARM_WRITES),
                     "the writers do not get going");
             long struck = System.nanoTime();
             fault.strike(victim);
             double outageMs = (awaitWrites(replica, tag, deadline) - struck) / 1e6;
             int before = writer.count();
-            deadline.await(() -> writer.count() > before + WARM_WRITES);
+            TrialCluster.require(deadline.await(() -> writer.count() > before + WARM_WRITES), "no writes after the takeover");
             writer.stop();
             elsewhere.stop();
             Loss loss = writer.lost(replica);
@@ -187,10 +186,11 @@ public final class Trials {
         String tag = TrialCluster.tagOf(primary);
         Deadline deadline = Deadline.inSeconds(TAKEOVER_SECONDS);
         try (Writer writer = Writer.start(tag, cluster, replica)) {
-            deadline.await(() -> writer.count() > WARM_WRITES);
+            TrialCluster.require(deadline.await(() -> writer.count() > WARM_WRITES), "the writer does not get going");
             long orderedNanos = System.nanoTime();
             handOver(replica);
-            LockSupport.parkNanos(CALM_NANOS);
+            int before = writer.count();
+            TrialCluster.require(deadline.await(() -> writer.count() > before + WARM_WRITES), "no writes after the hand-over");
             writer.stop();
             double stallMs = writer.longestStallMs(orderedNanos);
             Loss loss = writer.lost(replica);

@@ -26,7 +26,7 @@ public final class Writer implements AutoCloseable {
     private static final int REPLY_TIMEOUT_MS = 500;
     private static final int PATIENT_TIMEOUT_MS = 60_000;
     /** The maximum number of acknowledged writes between two WAIT commands. */
-    static final int WRITES_PER_WAIT = 4;
+    private static final int WRITES_PER_WAIT = 4;
     private static final int WAIT_MS = 20;
     private static final long PACE_NANOS = 500_000;
     private static final int JOIN_MS = 10_000;
@@ -48,10 +48,10 @@ public final class Writer implements AutoCloseable {
     private long tryingSinceNanos;
 
     /**
-     * The time when a write was acknowledged ({@link System#nanoTime}), its duration including refused attempts, and the node
-     * that acknowledged it.
+     * The times when a write was sent and acknowledged ({@link System#nanoTime}), its duration including refused attempts, and the
+     * node that acknowledged it.
      */
-    private record Acknowledgement(long nanos, long tookNanos, Address by) {}
+    private record Acknowledgement(long sentNanos, long nanos, long tookNanos, Address by) {}
 
     private Writer(String tag, List<Address> nodes, Address first, int timeoutMs) {
         this.tag = tag;
@@ -96,10 +96,11 @@ public final class Writer implements AutoCloseable {
                 unconfirmed.clear();
                 connection = Connection.open(at, timeoutMs);
             }
+            long sent = System.nanoTime();
             connection.call("SET", key(number), number);
             synchronized (this) {
                 long now = System.nanoTime();
-                acknowledged.put(number, new Acknowledgement(now, now - tryingSinceNanos, at));
+                acknowledged.put(number, new Acknowledgement(sent, now, now - tryingSinceNanos, at));
             }
             tryingSinceNanos = 0;
             confirm(connection, number);
@@ -152,6 +153,11 @@ public final class Writer implements AutoCloseable {
         return acknowledged.size();
     }
 
+    /** The number of writes so far that a replica has confirmed. */
+    public synchronized int confirmed() {
+        return promised.size();
+    }
+
     /** The number of error replies that begin with this word. */
     public synchronized int errors(String word) {
         return errors.count(word);
@@ -181,10 +187,14 @@ public final class Writer implements AutoCloseable {
         }
     }
 
-    /** The times in order at which a node acknowledged writes, from one point of {@link System#nanoTime} until before another. */
+    /**
+     * The times in order at which the writes were sent that a node acknowledged between two points of {@link System#nanoTime}. A write
+     * counts only if it was also sent between them, so that a stall of this client cannot make an earlier write count.
+     */
     public synchronized List<Long> acknowledgedBy(TrialNode node, long from, long to) {
-        return acknowledged.values().stream().filter(each -> each.by().equals(node.address())).map(Acknowledgement::nanos)
-                .filter(nanos -> nanos - from >= 0 && nanos - to < 0).toList();
+        return acknowledged.values().stream()
+                .filter(each -> each.by().equals(node.address()) && each.sentNanos() - from >= 0 && each.nanos() - to < 0)
+                .map(Acknowledgement::sentNanos).toList();
     }
 
     /** The key of the last write that was acknowledged before a point of {@link System#nanoTime}. */

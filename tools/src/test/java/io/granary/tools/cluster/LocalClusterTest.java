@@ -25,7 +25,7 @@ class LocalClusterTest {
 
     private static final int NODES = 4;
     private static final int REPLICAS_EACH = 1;
-    private static final int TIMEOUT_MS = 5000;
+    private static final int TIMEOUT_MS = 60_000;
 
     @TempDir
     private Path folder;

@@ -45,7 +45,7 @@ class EverySecondTest {
         long last;
         List<Transfers> writers = new ArrayList<>();
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
-                PRIMARIES, 1, "--cluster-write-quorum", "majority", "--cluster-node-timeout", "3000");
+                PRIMARIES, 1, "--cluster-write-quorum", "majority");
                 RedisClusterClient client = RedisClusterClient.create(
                         Set.of(new HostAndPort("127.0.0.1", cluster.node(1).port())));
                 RunningBackup backup = RunningBackup.of(folder, Address.parse(cluster.node(1).address()))) {

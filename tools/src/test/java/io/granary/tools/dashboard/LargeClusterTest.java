@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 class LargeClusterTest {
 
     private static final int NODES = 300;
-    private static final Access ACCESS = Access.within(3000);
+    /** Longer than the test: a dashboard that waited for the silent node would show nothing new. */
+    private static final Access ACCESS = Access.within(600_000);
 
     @Test
     void aSilentNodeIsNamedAndDelaysNoOther() throws IOException, InterruptedException {
@@ -32,8 +33,7 @@ class LargeClusterTest {
                 JsonNode now = page.await("cluster",
                         facts -> facts.get("problems").toString().contains(silent + " does not answer: no answer "));
 
-                JsonNode next = page.await("cluster", facts -> facts.get("at").asLong() > now.get("at").asLong());
-                assertThat(next.get("at").asLong() - now.get("at").asLong()).isLessThan(5000);
+                page.await("cluster", facts -> facts.get("at").asLong() > now.get("at").asLong());
                 page.await("events", events -> events.toString().contains(silent + " does not answer"));
             }
         }

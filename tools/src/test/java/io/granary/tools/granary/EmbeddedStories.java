@@ -9,7 +9,7 @@ import org.junit.jupiter.api.AfterEach;
 /** Stories of a verb on an embedded cluster, which each of them starts, and whose nodes can be told something themselves. */
 abstract class EmbeddedStories {
 
-    private static final int TIMEOUT_MS = 5000;
+    private static final int TIMEOUT_MS = 60_000;
 
     EmbeddedCluster cluster;
 

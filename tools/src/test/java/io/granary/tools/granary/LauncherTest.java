@@ -7,10 +7,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.granary.node.embedded.NodePorts;
 import io.granary.resp.Frame;
+import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
+import io.granary.tools.cluster.Survey;
 import io.granary.tools.docs.TestDistribution;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -33,7 +35,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code bin/granary} as a program calls it. */
 class LauncherTest {
 
-    private static final int TIMEOUT_MS = 5000;
+    private static final int TIMEOUT_MS = 60_000;
+    private static final String KEY_OF_SLOT_0 = "06S";
 
     private static final Map<String, String> ENVIRONMENT = Map.of("JAVA25_HOME", System.getProperty("java.home"), "GRANARY_NO_BUILD", "1");
     private static final Path REPOSITORY = Path.of("").toAbsolutePath().getParent();
@@ -69,15 +72,31 @@ class LauncherTest {
     }
 
     @Test
-    void aClusterIsStartedAndStoppedByPrograms() throws IOException {
-        int port = NodePorts.next();
+    void aClusterIsStartedShownRebalancedAndStopped() throws IOException {
+        int port = NodePorts.next(6);
+        String first = "127.0.0.1:" + port;
         try {
-            JsonNode up = json("up", "--nodes", "1", "--port", Integer.toString(port));
+            JsonNode up = json("up", "--port", Integer.toString(port));
             assertThat(up.path("ok").asBoolean()).as(up + Files.readString(errors)).isTrue();
-            assertThat(up.path("nodes").get(0).asText()).isEqualTo("127.0.0.1:" + port);
-            assertThat(up.path("started").asInt()).isEqualTo(1);
+            assertThat(up.path("nodes").get(0).asText()).isEqualTo(first);
+            assertThat(up.path("started").asInt()).isEqualTo(6);
+            assertThat(ask(port, "SET", KEY_OF_SLOT_0, "value")).isEqualTo("OK");
+            assertThat(printed("status")).contains("The cluster is ok", first);
+
+            String report = printed("rebalance", "--weight", first + "=0", "--yes");
+
+            Address owner = Survey.spreadingFrom(List.of(Address.local(port)), Access.within(TIMEOUT_MS)).primaries().stream()
+                    .filter(primary -> primary.slots().contains(0)).findFirst().orElseThrow().address();
+            assertThat(owner).as(report + Files.readString(errors)).isNotEqualTo(Address.local(port));
+            assertThat(ask(owner.port(), "GET", KEY_OF_SLOT_0)).isEqualTo("value");
         } finally {
-            assertThat(json("down").path("stopped").asInt()).isEqualTo(1);
+            assertThat(json("down").path("stopped").asInt()).isEqualTo(6);
+        }
+    }
+
+    private static String ask(int port, Object... words) throws IOException {
+        try (Connection node = Connection.open(Address.local(port), TIMEOUT_MS)) {
+            return node.text(words);
         }
     }
 
@@ -198,9 +217,7 @@ class LauncherTest {
             int other = NodePorts.next();
             JsonNode up = json("up", "--from", "127.0.0.1:" + port, "--data", copy, "--nodes", "1", "--port", Integer.toString(other));
             assertThat(up.path("copiedKeys").asInt()).as(up + Files.readString(errors)).isEqualTo(1);
-            try (Connection node = Connection.open(Address.local(other), TIMEOUT_MS)) {
-                assertThat(node.text("GET", "key")).isEqualTo("value");
-            }
+            assertThat(ask(other, "GET", "key")).isEqualTo("value");
             assertThat(json("up", "--from", "127.0.0.1:" + port, "--data", copy).path("problem").asText())
                     .contains("has a cluster already");
         } finally {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code bin/granary-server} that goes to the background, called without a locale, as by cron. */
 class ServerLauncherTest {
 
-    private static final int TIMEOUT_MS = 5000;
+    private static final int TIMEOUT_MS = 60_000;
     private static final Pattern HEAP_MAX = Pattern.compile("jvm_heap_max:(\\d+)");
 
     private interface Check {

@@ -3,8 +3,6 @@ package io.granary.tools.trial;
 import io.granary.tools.cluster.TestLauncher;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -17,8 +15,10 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class ClusterStories {
 
-    /** Other stories run beside this one, each with its own nodes. */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    /** Long, so that a busy machine causes no failover. Our nodes notice a killed process without the timeout. */
+    protected static final int NODE_TIMEOUT_MS = 15_000;
+    /** For stories that need the timeout: a node is silent, or redis-server has to notice a killed one. */
+    protected static final int SHORT_NODE_TIMEOUT_MS = 2000;
 
     protected Path folder;
     protected TrialCluster cluster;
@@ -31,7 +31,6 @@ public abstract class ClusterStories {
 
     @BeforeAll
     final void form(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path files) throws IOException {
-        Awaitility.setDefaultTimeout(PATIENCE);
         folder = files;
         cluster = start(Program.granary(TestLauncher.writeTo(folder)));
         prepare();

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class MixedStoriesTest extends ClusterStories {
 
-    private static final int NODE_TIMEOUT_MS = 2000;
     private static final int SECONDS = 60;
     private static final int CUTS = 4;
     private static final int WRITES_BETWEEN_CUTS = 100;
@@ -36,7 +35,7 @@ class MixedStoriesTest extends ClusterStories {
         Program server = RedisTools.server();
         List<Program> programs = List.of(server, granary, server, granary, server, granary);
         return TrialCluster.start(
-                programs, NodePorts.next(programs.size()), folder, NODE_TIMEOUT_MS, "--enable-debug-command", "yes");
+                programs, NodePorts.next(programs.size()), folder, SHORT_NODE_TIMEOUT_MS, "--enable-debug-command", "yes");
     }
 
     @Override

@@ -21,8 +21,6 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class MixedVerbsTest extends ClusterStories {
 
-    /** Long, so that no node is marked as failed on a busy machine. */
-    private static final int NODE_TIMEOUT_MS = 15_000;
     private static final int SECONDS = 60;
     private static final int KEYS = 1000;
     private static final int MEMBERS = 6;

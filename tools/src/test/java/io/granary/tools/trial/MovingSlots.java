@@ -47,7 +47,7 @@ abstract class MovingSlots {
 
     void start(int primaries, int replicas) {
         cluster = EmbeddedCluster.startWithReplicas(primaries, replicas, "--enable-debug-command", "yes",
-                "--cluster-node-timeout", "2000", "--repl-diskless-sync-delay", "0");
+                "--repl-diskless-sync-delay", "0");
     }
 
     Connection connect(int node) throws IOException {

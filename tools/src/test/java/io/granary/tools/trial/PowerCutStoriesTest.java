@@ -10,15 +10,13 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.api.Test;
 
 /** All nodes of a cluster with append-only files lose their power at once, under load. */
 @Tag("seeded")
 class PowerCutStoriesTest extends ClusterStories {
 
     private static final int NODES = 6;
-    private static final int NODE_TIMEOUT_MS = 2000;
     private static final int WRITES = 500;
 
     @Override
@@ -27,10 +25,19 @@ class PowerCutStoriesTest extends ClusterStories {
                 Collections.nCopies(NODES, granary), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS, "--appendonly", "yes");
     }
 
-    /** With {@code everysec} the last second may be lost, and what a sync takes. */
-    @ParameterizedTest
-    @CsvSource({"always, 0", "everysec, 1300"})
-    void theClusterFormsAgainAndHasWhatWasOnDisk(String sync, long lostMsMax) throws IOException {
+    @Test
+    void theClusterFormsAgainAndHasAllAcknowledgedWrites() throws IOException {
+        cutPower("always", 0);
+    }
+
+    /** The last second may be lost, and what a sync takes. */
+    @Test
+    @Tag("soak")
+    void withEverysecOnlyTheLastWritesAreLost() throws IOException {
+        cutPower("everysec", 1300);
+    }
+
+    private void cutPower(String sync, long lostMsMax) throws IOException {
         long seed = Long.getLong("granary.seed", 1);
         System.out.println("seed " + seed);
         SplittableRandom random = new SplittableRandom(seed);

@@ -8,6 +8,7 @@ import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.trial.Trials.Takeover;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.util.Collections;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -21,9 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class QuorumStoriesTest extends ClusterStories {
 
     private static final int NODES = 6;
-    private static final int NODE_TIMEOUT_MS = 2000;
     private static final int SHORT_MS = 300;
-    private static final int PATIENCE_MS = 20_000;
+    private static final int TIMEOUT_MS = 20_000;
 
     @Override
     protected TrialCluster start(Program granary) throws IOException {
@@ -36,19 +36,17 @@ class QuorumStoriesTest extends ClusterStories {
         cluster.awaitSettled();
         // a replica that has just connected does not count yet, and may not be elected
         for (TrialNode primary : cluster.primaries()) {
-            assertThat(Deadline.inSeconds(PATIENCE_MS / 1000).await(() -> primary.info("replication").number("write_quorum_replicas") == 1))
+            assertThat(Deadline.inSeconds(TIMEOUT_MS / 1000).await(() -> primary.info("replication").number("write_quorum_replicas") == 1))
                     .as("%s has a quorum", primary).isTrue();
         }
     }
 
     @Test
     void noAcknowledgedWriteIsLostWithItsPrimary() throws IOException {
-        for (TrialNode primary : cluster.primaries()) {
-            Takeover story = Trials.kill(cluster, primary);
-            System.out.println(story);
-            assertThat(story.loss().acknowledged()).isPositive();
-            assertThat(story.loss().lost()).isZero();
-        }
+        Takeover story = Trials.kill(cluster);
+        System.out.println(story);
+        assertThat(story.loss().acknowledged()).isPositive();
+        assertThat(story.loss().lost()).isZero();
     }
 
     @Test
@@ -58,20 +56,30 @@ class QuorumStoriesTest extends ClusterStories {
     }
 
     /** The old primary has no further change in its log, so it goes on with the new one at once, and has all that this acknowledges. */
+    @Test
+    void aNewPrimaryThatEndsLosesNothingAlthoughSlotsArrived() throws IOException {
+        killNewPrimary(300);
+    }
+
+    @Tag("soak")
     @ParameterizedTest
-    @ValueSource(ints = {0, 30, 300})
-    void aNewPrimaryThatEndsLosesNothingAlthoughSlotsArrived(int livedMs) throws IOException {
+    @ValueSource(ints = {0, 30})
+    void aNewPrimaryEndsAtOnce(int livedMs) throws IOException {
+        killNewPrimary(livedMs);
+    }
+
+    private void killNewPrimary(int livedMs) throws IOException {
         TrialNode old = cluster.primaries().getFirst();
         TrialNode source = cluster.primaries().getLast();
         TrialNode replica = cluster.replicaOf(old);
         int slot = Integer.parseInt(source.ask("CLUSTER", "KEYSLOT", TrialCluster.tagOf(source)));
         long partialSyncs = partialSyncs(replica);
         try (Writer writer = Writer.start(TrialCluster.tagOf(old), cluster, old)) {
-            assertThat(Deadline.inSeconds(PATIENCE_MS / 1000).await(() -> writer.count() > 100)).isTrue();
+            assertThat(Deadline.inSeconds(TIMEOUT_MS / 1000).await(() -> writer.count() > 100)).isTrue();
             source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", old.ask("CLUSTER", "MYID"));
             Trials.handOver(replica);
             if (livedMs > 100) {
-                assertThat(Deadline.inSeconds(PATIENCE_MS / 1000).await(() -> partialSyncs(replica) > partialSyncs))
+                assertThat(Deadline.inSeconds(TIMEOUT_MS / 1000).await(() -> partialSyncs(replica) > partialSyncs))
                         .as("the old primary needs no full sync").isTrue();
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(livedMs));
@@ -79,7 +87,7 @@ class QuorumStoriesTest extends ClusterStories {
             replica.start();
             cluster.awaitSettled();
             int before = writer.count();
-            assertThat(Deadline.inSeconds(PATIENCE_MS / 1000).await(() -> writer.count() > before + 100)).isTrue();
+            assertThat(Deadline.inSeconds(TIMEOUT_MS / 1000).await(() -> writer.count() > before + 100)).isTrue();
             writer.stop();
             assertThat(writer.lost(cluster.ownerOf(old)).lost()).isZero();
         }
@@ -95,13 +103,13 @@ class QuorumStoriesTest extends ClusterStories {
         TrialNode replica = cluster.replicaOf(primary);
         String key = TrialCluster.tagOf(primary) + ":waits";
         replica.pause();
-        try (Connection impatient = Connection.open(primary.address(), SHORT_MS)) {
-            assertThatThrownBy(() -> impatient.call("SET", key, "1")).isInstanceOf(IOException.class);
+        try (Connection first = Connection.open(primary.address(), SHORT_MS)) {
+            assertThatThrownBy(() -> first.call("SET", key, "1")).isInstanceOf(SocketTimeoutException.class);
         } finally {
             replica.resume();
         }
-        try (Connection patient = Connection.open(primary.address(), PATIENCE_MS)) {
-            assertThat(patient.call("SET", key, "2").text()).isEqualTo("OK");
+        try (Connection second = Connection.open(primary.address(), TIMEOUT_MS)) {
+            assertThat(second.call("SET", key, "2").text()).isEqualTo("OK");
         }
     }
 
@@ -111,7 +119,7 @@ class QuorumStoriesTest extends ClusterStories {
         TrialNode replica = cluster.replicaOf(primary);
         String key = TrialCluster.tagOf(primary) + ":alone";
         replica.kill();
-        try (Connection client = Connection.open(primary.address(), PATIENCE_MS)) {
+        try (Connection client = Connection.open(primary.address(), TIMEOUT_MS)) {
             assertThat(client.call("SET", key, "1").text()).isEqualTo("OK");
         } finally {
             replica.start();

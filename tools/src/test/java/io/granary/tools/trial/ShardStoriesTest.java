@@ -33,6 +33,25 @@ class ShardStoriesTest extends ThreeShards {
         System.out.println(story);
     }
 
+    private interface Trial<T> {
+        T run() throws IOException;
+    }
+
+    private <T> T withShortNodeTimeout(Trial<T> trial) throws IOException {
+        setNodeTimeout(SHORT_NODE_TIMEOUT_MS);
+        try {
+            return trial.run();
+        } finally {
+            setNodeTimeout(NODE_TIMEOUT_MS);
+        }
+    }
+
+    private void setNodeTimeout(int timeoutMs) throws IOException {
+        for (TrialNode node : cluster.nodes()) {
+            node.ask("CONFIG", "SET", "cluster-node-timeout", timeoutMs);
+        }
+    }
+
     @Test
     @Order(1)
     void aPrimaryIsKilledAndItsReplicaTakesOver() throws IOException {
@@ -53,7 +72,7 @@ class ShardStoriesTest extends ThreeShards {
     private void pausePrimary() throws IOException {
         TrialNode victim = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(victim);
-        survives(Trials.pause(cluster));
+        survives(withShortNodeTimeout(() -> Trials.pause(cluster)));
         assertThat(cluster.ownerOf(victim)).isSameAs(replica);
     }
 
@@ -96,7 +115,7 @@ class ShardStoriesTest extends ThreeShards {
     }
 
     private void writeToReplacedPrimary() throws IOException {
-        Stale story = Trials.stale(cluster, STALE_WRITES);
+        Stale story = withShortNodeTimeout(() -> Trials.stale(cluster, STALE_WRITES));
         tell(story);
         assertThat(story).isEqualTo(new Stale(STALE_WRITES, 0, 0));
     }

@@ -9,13 +9,11 @@ import org.junit.jupiter.api.BeforeEach;
 abstract class ThreeShards extends ClusterStories {
 
     static final int NODES = 6;
-    static final int NODE_TIMEOUT_MS = 2000;
 
     @Override
     protected TrialCluster start(Program granary) throws IOException {
         return TrialCluster.start(
-                Collections.nCopies(NODES, granary), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS,
-                "--enable-debug-command", "yes");
+                Collections.nCopies(NODES, granary), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS, "--enable-debug-command", "yes");
     }
 
     @BeforeEach
