@@ -10,10 +10,10 @@ describe_machine() {
     echo "$processor, $(nproc) cores, $(uname -sr); $(basename "$1") $version, $jdk"
 }
 
-# java_bench CLASS HEAP ARGUMENT ...: builds Granary if needed, and replaces the shell by the benchmark. FIRST is an optional command
-# that runs the benchmark with another priority.
+# java_bench CLASS HEAP ARGUMENT ...: builds Granary if needed, compiles the benchmark from the sources of the tests, and replaces the
+# shell by it. FIRST is an optional command that runs the benchmark with another priority.
 java_bench() {
-    local class=$1 heap=$2 root java path peer=redis-server word previous=
+    local class=$1 heap=$2 root jdk path classes peer=redis-server word previous=
     shift 2
     root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
     "$root/bin/granary" --version >/dev/null
@@ -26,11 +26,16 @@ java_bench() {
     command -v "$peer" >/dev/null || { echo "there is no $peer here" >&2; exit 1; }
     describe_machine "$peer"
     echo
-    java=$("$root/bin/jdk25" --runtime)/bin/java
+    jdk=$("$root/bin/jdk25")
     path=$(printf '%s:' "$root"/target/dist/lib/*.jar "$root"/target/dist/lib/tools/*.jar)
+    path=${path%:}
+    classes=$root/target/bench-classes/$class
+    rm -rf "$classes"
+    "$jdk/bin/javac" -proc:none -cp "$path" -sourcepath "$root/tools/src/test/java" -d "$classes" \
+        "$root/tools/src/test/java/io/granary/tools/trial/$class.java"
     # The load shares the cores with the nodes, so the JVM only uses its fast compiler for it.
     # shellcheck disable=SC2086
-    exec ${FIRST:-} "$java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx"$heap" \
+    exec ${FIRST:-} "$jdk/bin/java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx"$heap" \
         --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
-        -Dgranary.dist="$root/target/dist" -cp "$path" "io.granary.tools.trial.$class" "$@"
+        -Dgranary.dist="$root/target/dist" -cp "$classes:$path" "io.granary.tools.trial.$class" "$@"
 }

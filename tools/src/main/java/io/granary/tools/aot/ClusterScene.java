@@ -5,9 +5,6 @@ import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.InfoText;
-import io.granary.tools.trial.Program;
-import io.granary.tools.trial.TrialNode;
-import io.granary.tools.trial.Writer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,27 +32,23 @@ final class ClusterScene implements AutoCloseable {
 
     private final Address node;
     private final Deadline deadline;
-    private final List<TrialNode> partners;
-    private final List<Writer> writers = new ArrayList<>();
+    private final List<Partner> partners = new ArrayList<>();
+    private final List<SteadyWriter> writers = new ArrayList<>();
 
     /** Starts the other two nodes of the cluster, in folders of their own. */
     ClusterScene(Address node, Path dist, Path stage, Deadline deadline) throws IOException {
         this.node = node;
         this.deadline = deadline;
-        Program program = Program.granary(dist.resolve("bin/granary-server"));
-        partners = Stream.generate(Ports::free).limit(PARTNERS).map(port -> new TrialNode(
-                program, port, stage.resolve("partner-" + port),
-                List.of("--cluster-enabled", "yes", "--save", "", "--repl-diskless-sync-delay", "0"))).toList();
-        for (TrialNode partner : partners) {
-            partner.start();
+        for (int i = 0; i < PARTNERS; i++) {
+            partners.add(Partner.start(dist, stage));
         }
     }
 
     void play() throws IOException {
-        TrialNode second = partners.getFirst();
-        TrialNode third = partners.getLast();
+        Partner second = partners.getFirst();
+        Partner third = partners.getLast();
         meet();
-        TAGS.forEach(tag -> writers.add(Writer.start(tag, List.of(node, second.address(), third.address()), node)));
+        TAGS.forEach(tag -> writers.add(SteadyWriter.start(tag, List.of(node, second.address(), third.address()))));
         visitStandaloneServer(second.address());
         move(node, second.address(), FIRST_GIVEN, LAST_SLOT);
         move(second.address(), node, FIRST_GIVEN, LAST_LENT);
@@ -70,8 +63,8 @@ final class ClusterScene implements AutoCloseable {
     }
 
     private void meet() throws IOException {
-        for (TrialNode partner : partners) {
-            await(partner + " to start", partner::answers);
+        for (Partner partner : partners) {
+            await(partner.address() + " to start", () -> answers(partner.address()));
             ask(node, "CLUSTER", "MEET", partner.address().host(), partner.address().port());
         }
         for (Address each : List.of(node, partners.getFirst().address(), partners.getLast().address())) {
@@ -79,6 +72,14 @@ final class ClusterScene implements AutoCloseable {
                 InfoText cluster = InfoText.parse(ask(each, "CLUSTER", "INFO"));
                 return cluster.number("cluster_known_nodes") == PARTNERS + 1 && cluster.text("cluster_state").equals("ok");
             });
+        }
+    }
+
+    private static boolean answers(Address each) {
+        try {
+            return ask(each, "PING").equals("PONG");
+        } catch (IOException _) {
+            return false;
         }
     }
 
@@ -151,7 +152,7 @@ final class ClusterScene implements AutoCloseable {
 
     @Override
     public void close() {
-        writers.forEach(Writer::close);
-        partners.forEach(TrialNode::kill);
+        writers.forEach(SteadyWriter::close);
+        partners.forEach(Partner::kill);
     }
 }

@@ -63,12 +63,7 @@ public final class Writer implements AutoCloseable {
 
     /** Starts writing keys with this hash tag. If a node does not answer, the writer tries the next one. */
     public static Writer start(String tag, TrialCluster cluster, TrialNode first) {
-        return start(tag, cluster.nodes().stream().map(TrialNode::address).toList(), first.address());
-    }
-
-    /** As {@link #start(String, TrialCluster, TrialNode)}, for nodes that were not started together. */
-    public static Writer start(String tag, List<Address> nodes, Address first) {
-        return start(new Writer(tag, nodes, first, REPLY_TIMEOUT_MS));
+        return start(new Writer(tag, cluster.nodes().stream().map(TrialNode::address).toList(), first.address(), REPLY_TIMEOUT_MS));
     }
 
     /** Starts writing keys with this hash tag. The writer stays with one node until this node redirects it. */

@@ -1,0 +1,26 @@
+package io.granary.tools.aot;
+
+import io.granary.tools.client.Address;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** The process of a node that forms a cluster with the trained node. */
+record Partner(Address address, Process process) {
+
+    /** Starts a node of the distribution on a free port, in a new folder inside {@code stage}. Returns before the node answers. */
+    static Partner start(Path dist, Path stage) throws IOException {
+        Address address = Address.local(Ports.free());
+        Path folder = Files.createDirectories(stage.resolve("partner-" + address.port()));
+        Process process = new ProcessBuilder(dist.resolve("bin/granary-server").toString(),
+                "--port", Integer.toString(address.port()), "--bind", address.host(), "--dir", folder.toString(),
+                "--cluster-enabled", "yes", "--save", "", "--repl-diskless-sync-delay", "0")
+                .redirectErrorStream(true).redirectOutput(folder.resolve("log").toFile()).start();
+        process.getOutputStream().close();
+        return new Partner(address, process);
+    }
+
+    void kill() {
+        process.destroyForcibly().onExit().join();
+    }
+}
