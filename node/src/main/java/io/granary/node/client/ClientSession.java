@@ -437,6 +437,11 @@ public final class ClientSession extends ClientState {
         return suspension;
     }
 
+    /** The replies that the event loop is writing for this client. On the session's event loop. */
+    public ReplyBatch answers() {
+        return answers;
+    }
+
     /** The last request, while only a part of it has arrived. */
     public UnfinishedRequest unfinished() {
         return unfinished;

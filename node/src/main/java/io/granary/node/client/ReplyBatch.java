@@ -4,7 +4,7 @@ import io.granary.node.system.Clock;
 
 /**
  * The replies in the reply buffer of one event loop. All of them go to the same client. The batch knows their number and the
- * writes that they acknowledge. If there are writes, the {@link ReplyGate} decides when the replies are sent.
+ * changes that they acknowledge or show. The {@link ReplyGate} decides when such replies are sent.
  */
 public final class ReplyBatch {
 
@@ -14,7 +14,11 @@ public final class ReplyBatch {
     private int count;
     /** Whether a reply acknowledges a command that may have written. */
     private boolean writes;
-    /** Whether the replies may have to wait: for the sake of writes, or because they show changes that are not in the file. */
+    /** Whether the replies need the lease and a safe log, as those to writes always do. */
+    private boolean confirms;
+    /** Whether a request may have had an effect, so that a client must not repeat it. */
+    private boolean effects;
+    /** Whether the replies may have to wait: until they are confirmed, or because they show changes that are not in the file. */
     private boolean waits;
     /** The term of the lease in which the requests ran. */
     private int term;
@@ -42,6 +46,7 @@ public final class ReplyBatch {
     public void acknowledge(ReplyBatch other) {
         loggedTo = Math.max(loggedTo, other.loggedTo);
         writes |= other.writes;
+        confirms |= other.confirms;
         waits |= other.waits;
     }
 
@@ -49,6 +54,8 @@ public final class ReplyBatch {
     public void clear() {
         count = 0;
         writes = false;
+        confirms = false;
+        effects = false;
         waits = false;
         loggedTo = 0;
     }
@@ -69,7 +76,21 @@ public final class ReplyBatch {
     /** The replies acknowledge a write. */
     public void acknowledgeWrite() {
         writes = true;
+        confirms = true;
         waits = true;
+    }
+
+    /** A reply is sent only when the log is safe up to an offset, and the lease of a term is valid after that. */
+    public void confirm(int leaseTerm, long offset) {
+        term = leaseTerm;
+        confirms = true;
+        waits = true;
+        logged(offset);
+    }
+
+    /** A request may have had an effect, although it is no write. */
+    public void hadEffect() {
+        effects = true;
     }
 
     /** Whether replies to reads have to wait for the append-only file. */
@@ -77,9 +98,9 @@ public final class ReplyBatch {
         return gate.readsWait();
     }
 
-    /** Notes the end of a change that the requests may have read. */
+    /** Notes the end of a change that the requests may have read, for the append-only file. */
     public void read(long offset) {
-        if (!gate.isInFile(offset)) {
+        if (gate.readsWait() && !gate.isInFile(offset)) {
             waits = true;
             loggedTo = Math.max(loggedTo, offset);
         }
@@ -98,6 +119,15 @@ public final class ReplyBatch {
         return writes;
     }
 
+    boolean needsConfirmation() {
+        return confirms;
+    }
+
+    /** Whether the requests have certainly changed nothing. */
+    boolean isRepeatable() {
+        return !writes && !effects;
+    }
+
     public int term() {
         return term;
     }
@@ -108,7 +138,7 @@ public final class ReplyBatch {
 
     /** Whether the replies must be withheld. */
     boolean mustWait() {
-        return waits && !(writes ? gate.open(term, loggedTo, clock.nanos()) : gate.isInFile(loggedTo));
+        return waits && !(confirms ? gate.open(term, loggedTo, clock) : gate.isInFile(loggedTo));
     }
 
     /** What releases the replies to writes. */

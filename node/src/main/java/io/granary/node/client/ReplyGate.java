@@ -1,13 +1,15 @@
 package io.granary.node.client;
 
+import io.granary.node.system.Clock;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Releases the replies to writes, and those that show them. A reply is sent when this primary's lease is valid and the replication log is safe up to the
- * write. The append-only file makes the log safe, and with {@code cluster-write-quorum} the replicas do, too. Each of them
- * reports its offset, and the reply waits for the lowest one.
+ * Releases the replies to writes, and those that show them. A reply is <em>confirmed</em> when the replication log is safe up to the
+ * write, and this primary's lease is valid after that. The append-only file makes the log safe, and with {@code cluster-write-quorum} the
+ * replicas do, too. Each of them reports its offset, and the reply waits for the lowest one. The order of the two checks matters: what a
+ * replica acknowledges after the end of the lease may be missing at the successor.
  *
  * <p>A waiting reply occupies no thread. When a further part of the log is safe, each event loop is woken at most once for all
  * its replies.
@@ -66,8 +68,9 @@ public final class ReplyGate {
      * @param term the term of the lease in which the requests ran
      * @param offset the end of the last of their changes in the log
      */
-    boolean open(int term, long offset, long nanos) {
-        return lease.covers(nanos) && term == lease.term() && isSafe(offset);
+    boolean open(int term, long offset, Clock clock) {
+        boolean safe = isSafe(offset);
+        return lease.covers(clock.nanos()) && term == lease.term() && safe;
     }
 
     /** Whether the log is as safe as configured up to an offset. */
@@ -100,22 +103,22 @@ public final class ReplyGate {
         return readsWait;
     }
 
-    /** Decides on withheld replies that acknowledge no write. While the file cannot be written, reads are served as before. */
+    /** Decides on withheld replies that wait only for the file. While the file cannot be written, reads are served as before. */
     Verdict verdictOnReads(int term, long offset) {
         return isSettledForReads(term, offset) ? new Verdict.Send() : new Verdict.Wait();
     }
 
-    /** As {@link #isSettled}, for a client that has only read. */
+    /** As {@link #isSettled}, for replies that wait only for the file. */
     boolean isSettledForReads(int term, long offset) {
         return !readsWait || isInFile(offset) || lease.isReplaced(term);
     }
 
     /**
      * Whether a client can stop waiting for the log up to an offset: the log is safe there, or cannot become safe at present, or does not
-     * reach there any more because its data were replaced.
+     * reach there any more because its data were replaced. Or the end of the term has decided on the replies.
      */
     boolean isSettled(int term, long offset) {
-        return isSafe(offset) || reason(offset) != null || lease.isReplaced(term);
+        return isSafe(offset) || lease.isReplaced(term) || !(verdict(term, offset) instanceof Verdict.Wait);
     }
 
     /**
@@ -130,23 +133,24 @@ public final class ReplyGate {
 
     /** Decides on withheld replies. See {@link #open}. */
     public Verdict verdict(int term, long offset) {
+        boolean safe = isSafe(offset);
         WriteLease.Verdict leased = lease.verdict(term);
         if (leased == WriteLease.Verdict.REFUSE) {
             return new Verdict.Refuse(lease.refusal());
         }
-        if (isSafe(offset) || lease.isKept(term) && (isInFile(offset) || lease.isReplaced(term))) {
+        if (safe || lease.isKept(term) && (isInFile(offset) || lease.isReplaced(term))) {
             return leased == WriteLease.Verdict.SEND ? new Verdict.Send() : new Verdict.Wait();
         }
         String reason = reason(offset);
         return reason == null ? new Verdict.Wait() : new Verdict.Refuse(reason);
     }
 
-    /** Lets the client wait for the lease, under which it has written in the given term; false if replies do not need it any more. */
+    /** Lets the client wait for the lease, under which its requests have run in the given term; false if replies do not need it any more. */
     public boolean awaitsLease(ClientSession session, int term) {
-        if (lease.isKept(term) || !lease.suspends(session)) {
+        if (lease.verdict(term) != WriteLease.Verdict.WAIT || !lease.suspends(session)) {
             return false;
         }
-        if (lease.isKept(term)) {
+        if (lease.verdict(term) != WriteLease.Verdict.WAIT) {
             // since a moment ago, when this client did not wait yet
             session.suspension().leaseChanged();
         }
@@ -162,7 +166,7 @@ public final class ReplyGate {
         onWaitingForReplicas.run();
     }
 
-    /** How often a client has begun to wait until its own writes are safe, since the start. From any thread. */
+    /** How often a client has begun to wait until the log is safe for a confirmed reply, since the start. From any thread. */
     public long waits() {
         long sum = 0;
         for (ReplyQueue queue : queues) {

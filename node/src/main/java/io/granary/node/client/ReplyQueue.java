@@ -6,9 +6,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of one event loop whose replies wait until the replication log is safe. Their offsets ascend, because their
- * commands ran one after the other. So the first client shows whether any reply can be sent. Clients that have only read do not wait
- * behind those that have written, which may also need replicas.
+ * The clients of one event loop whose replies wait until the replication log is safe. They are released in the order in which
+ * their commands ran, so no client waits for a later change than the last one before its command. Replies that need only the file have a
+ * queue of their own, because the others may also need replicas.
  */
 public final class ReplyQueue {
 
@@ -29,7 +29,7 @@ public final class ReplyQueue {
      */
     private boolean asks;
 
-    private record Waiting(ClientSession session, long offset) {}
+    private record Waiting(ClientSession session, int term, long offset) {}
 
     ReplyQueue(ReplyGate gate) {
         this.gate = gate;
@@ -39,25 +39,25 @@ public final class ReplyQueue {
      * Adds a client whose replies wait until the log is safe up to an offset. On the client's event loop.
      *
      * @param term the term of the lease in which its requests ran
-     * @param writes whether the replies acknowledge writes
+     * @param confirms whether the replies need the lease and the replicas, too
      */
-    public void add(ClientSession session, int term, long offset, boolean writes) {
+    public void add(ClientSession session, int term, long offset, boolean confirms) {
         EventLoop own = session.channel().eventLoop();
         loop = own;
-        (writes ? waiting : readers).add(new Waiting(session, offset));
+        (confirms ? waiting : readers).add(new Waiting(session, term, offset));
         any = true;
-        waits = waits + (writes ? 1 : 0);
+        waits = waits + (confirms ? 1 : 0);
         if (!asks) {
             asks = true;
             own.execute(ask);
         }
-        if (writes ? gate.isSettled(term, offset) : gate.isSettledForReads(term, offset)) {
+        if (confirms ? gate.isSettled(term, offset) : gate.isSettledForReads(term, offset)) {
             // The log became safe just now, before the gate could see this client in the queue.
             wake();
         }
     }
 
-    /** How often a client has begun to wait here for its own writes. From any thread. */
+    /** How often a client has begun to wait here for a confirmed reply. From any thread. */
     long waits() {
         return waits;
     }
@@ -77,20 +77,22 @@ public final class ReplyQueue {
 
     private void release() {
         woken.set(false);
-        while (!readers.isEmpty() && readers.peek().session().releaseReplies()) {
-            readers.remove();
-        }
-        for (Waiting first = waiting.peek(); first != null; first = waiting.peek()) {
+        release(readers);
+        release(waiting);
+        any = !waiting.isEmpty() || !readers.isEmpty();
+    }
+
+    private void release(ArrayDeque<Waiting> queue) {
+        for (Waiting first = queue.peek(); first != null; first = queue.peek()) {
             boolean released = first.session().releaseReplies();
-            if (!released && !gate.isSafe(first.offset())) {
+            if (!released && !(queue == readers ? gate.isSettledForReads(first.term(), first.offset()) : gate.isSafe(first.offset()))) {
                 break;
             }
-            waiting.remove();
+            queue.remove();
             if (!released) {
-                // The lease has expired meanwhile.
+                // The lease has expired meanwhile, or a further reply needs more.
                 first.session().awaitRelease();
             }
         }
-        any = !waiting.isEmpty() || !readers.isEmpty();
     }
 }

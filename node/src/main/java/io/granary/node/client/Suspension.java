@@ -257,9 +257,7 @@ public final class Suspension {
 
     /** Notes the end of a change that the late reply shows. */
     public void read(long offset) {
-        if (answers.readsWait()) {
-            answers.read(offset);
-        }
+        answers.read(offset);
     }
 
     /** Whether the client's command ends when the client closes its side of the connection. */
@@ -279,7 +277,7 @@ public final class Suspension {
         WithheldReplies earlier = withheld;
         WithheldReplies all = earlier == null ? new WithheldReplies(answers.term()) : earlier;
         withheld = all;
-        all.take(replies, session.channel().alloc(), answers.count(), answers.hasWrites(), answers.loggedTo());
+        all.take(replies, session.channel().alloc(), answers);
         reasons.add(Reason.WITHHELD);
         if (earlier == null) {
             await(all);
@@ -293,8 +291,8 @@ public final class Suspension {
     }
 
     private void await(WithheldReplies replies) {
-        if (!replies.acknowledgeWrites() || !answers.gate().awaitsLease(session, replies.term())) {
-            answers.queue().add(session, replies.term(), replies.offset(), replies.acknowledgeWrites());
+        if (!replies.needConfirmation() || !answers.gate().awaitsLease(session, replies.term())) {
+            answers.queue().add(session, replies.term(), replies.offset(), replies.needConfirmation());
         }
     }
 
@@ -317,7 +315,7 @@ public final class Suspension {
         if (withheld == null) {
             return true;
         }
-        ReplyGate.Verdict verdict = withheld.acknowledgeWrites()
+        ReplyGate.Verdict verdict = withheld.needConfirmation()
                 ? answers.gate().verdict(withheld.term(), withheld.offset())
                 : answers.gate().verdictOnReads(withheld.term(), withheld.offset());
         if (verdict instanceof ReplyGate.Verdict.Wait) {
@@ -345,12 +343,14 @@ public final class Suspension {
     /**
      * Replaces each withheld reply by the error. If the client has turned off some replies, it could not tell which requests
      * the errors belong to, so its connection is closed instead. The connection of a client of the standalone server is also closed if
-     * the lease is lost: to this client, the server has failed.
+     * the lease is lost: to this client, the server has failed. So is that of a reader with a cache, which may miss an invalidation.
      */
     private void refuse(WithheldReplies refused, String error) {
-        boolean failed = session.standalone() && error.equals(Unconfirmed.WITHOUT_LEASE);
+        // after MULTI, a request that is sent again would only be queued
+        boolean repeatable = refused.areRepeatable() && !session.transaction().open();
+        boolean failed = session.standalone() && error.equals(Unconfirmed.WITHOUT_LEASE) || repeatable && session.tracking() != null;
         if (session.replyMode() == ReplyMode.ON && !failed) {
-            refused.refuse(writer, error, session.statistics());
+            refused.refuse(writer, repeatable ? Unconfirmed.READ : error, session.statistics());
         } else {
             refused.release();
             session.close();

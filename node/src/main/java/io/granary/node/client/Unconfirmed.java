@@ -13,6 +13,9 @@ final class Unconfirmed {
     static final String REPLACED = because("this node has become a replica");
     static final String WITHOUT_REPLICAS = because("too few replicas have confirmed the changes in time");
 
+    /** The error instead of all these if the requests have certainly changed nothing. */
+    static final String READ = "TRYAGAIN This node cannot confirm that its data are current and safe";
+
     private Unconfirmed() {}
 
     /** The error while the append-only file cannot be written; {@code reason} is that of the operating system. */

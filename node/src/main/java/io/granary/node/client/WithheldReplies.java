@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Replies of one client that are withheld, because they acknowledge writes or show changes that are not in the file yet. */
+/** Replies of one client that are withheld, until they are confirmed, or until the file has the changes that they show. */
 final class WithheldReplies {
 
     private static final int COPIED_BYTES_MAX = 16 * 1024;
@@ -17,7 +17,8 @@ final class WithheldReplies {
     private final int term;
     private final List<ByteBuf> chunks = new ArrayList<>();
     private int replies;
-    private boolean writes;
+    private boolean confirms;
+    private boolean repeatable = true;
     private long offset;
 
     /** @param term the lease's */
@@ -29,8 +30,13 @@ final class WithheldReplies {
         return term;
     }
 
-    boolean acknowledgeWrites() {
-        return writes;
+    boolean needConfirmation() {
+        return confirms;
+    }
+
+    /** Whether their requests have certainly changed nothing. */
+    boolean areRepeatable() {
+        return repeatable;
     }
 
     /** The end of the last change in the replication log that the replies acknowledge or show. */
@@ -46,19 +52,14 @@ final class WithheldReplies {
         return bytes;
     }
 
-    /**
-     * Takes over replies from a buffer.
-     *
-     * @param count the number of these replies
-     * @param acknowledgeWrites as {@link #acknowledgeWrites()}
-     * @param loggedTo as {@link #offset()}
-     */
-    void take(ReplyBuffer buffer, ByteBufAllocator allocator, int count, boolean acknowledgeWrites, long loggedTo) {
-        offset = Math.max(offset, loggedTo);
-        writes |= acknowledgeWrites;
+    /** Takes over the replies of a batch from their buffer. */
+    void take(ReplyBuffer buffer, ByteBufAllocator allocator, ReplyBatch batch) {
+        offset = Math.max(offset, batch.loggedTo());
+        confirms |= batch.needsConfirmation();
+        repeatable &= batch.isRepeatable();
         buffer.drain(chunk -> chunks.add(right(chunk, allocator)));
         buffer.reuse();
-        replies += count;
+        replies += batch.count();
     }
 
     /** Copies a short reply into a buffer of its size, so that the large buffer can be reused at once. */

@@ -22,6 +22,9 @@ public final class WriteLease {
     /** The error for a write that has not run, after a wait for the lease has timed out. */
     public static final CommandException REFUSAL = new CommandException("CLUSTERDOWN The cluster is down");
 
+    /** A term that never was: its replies are refused. */
+    public static final int INVALID_TERM = -3;
+
     private static final int NO_TERM = -1;
     private static final int NEVER = -2;
 
@@ -29,6 +32,7 @@ public final class WriteLease {
     private final List<ClientSession> waiting = new ArrayList<>();
     private volatile boolean limited;
     private volatile long untilNanos;
+    private volatile boolean leads;
     /** Whether the wait for the lease has timed out. A renewal resets this. */
     private volatile boolean abandoned;
     /** Counts how often this node has lost its role as primary, or its data. Replies from an earlier term are never sent. */
@@ -40,7 +44,7 @@ public final class WriteLease {
     /** The last term whose data other data have replaced. */
     private volatile int replacedTerm = NEVER;
     private long waitingSinceNanos;
-    /** Whether a reply to a write was sent since the last look. Event loops set this without a lock: a late look does no harm. */
+    /** Whether a confirmed reply was sent since the last look. Event loops set this without a lock: a late look does no harm. */
     private boolean used;
     /** Whether the cluster does not renew the lease because no client writes. */
     private volatile boolean resting;
@@ -73,7 +77,7 @@ public final class WriteLease {
         return holds;
     }
 
-    /** As {@link #holds}, for the reply to a write. */
+    /** As {@link #holds}, for a reply that has to be confirmed. */
     boolean covers(long nanos) {
         if (!used) {
             used = true;
@@ -97,6 +101,11 @@ public final class WriteLease {
     /** Whether the wait for the lease has timed out. */
     public boolean abandoned() {
         return abandoned;
+    }
+
+    /** Whether the cluster renews the lease of this term, or tries to. It does not for a replica, or for a primary that is behind. */
+    public boolean leads() {
+        return leads;
     }
 
     public int term() {
@@ -183,6 +192,7 @@ public final class WriteLease {
     public void until(long nanos) {
         untilNanos = nanos;
         limited = true;
+        leads = true;
         if (nanos - clock.nanos() > 0) {
             abandoned = false;
             handedOverTerm = NO_TERM;
@@ -193,6 +203,7 @@ public final class WriteLease {
     /** Removes the limit: this node is the only one that could confirm its lease. */
     public void unlimited() {
         limited = false;
+        leads = true;
         abandoned = false;
         wakeAll();
     }
@@ -225,7 +236,9 @@ public final class WriteLease {
     }
 
     private void end() {
+        // the term first: a thread that no longer finds the role finds the new term
         term = term + 1;
+        leads = false;
         untilNanos = clock.nanos();
         limited = true;
         wakeAll();

@@ -121,9 +121,9 @@ public final class ClientDelays {
     // ---- held slots ----
 
     /**
-     * Holds slots until {@link #release}: writes to them and commands that change all slots wait. Reads continue, and so do
-     * writes to other slots. The new slots replace those of an earlier hold with the same reason. A running command continues:
-     * see {@link PauseBarrier}.
+     * Holds slots until {@link #release}: writes to them and commands that change all slots wait. Reads continue unless they are
+     * linearizable, and so do writes to other slots. The new slots replace those of an earlier hold with the same reason. A running
+     * command continues: see {@link PauseBarrier}.
      *
      * @param why a name for the hold, by which it is released
      */

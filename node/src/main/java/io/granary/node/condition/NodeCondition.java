@@ -2,6 +2,7 @@ package io.granary.node.condition;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,8 @@ public final class NodeCondition {
 
     /** Stands for the server of commands that change no keys. */
     public static final int NO_KEYS = -2;
+
+    private static final long WRITES = CommandFlag.WRITE.bit() | CommandFlag.MAY_REPLICATE.bit();
 
     private final ClientDelays delays = new ClientDelays(this::delaysChanged);
     private volatile boolean quiet = true;
@@ -34,6 +37,9 @@ public final class NodeCondition {
     private volatile boolean scriptsBusy;
     private volatile boolean scriptsCallAll;
     private volatile boolean readOnly;
+    private volatile boolean writeQuorum;
+    private volatile boolean linearizable;
+    private volatile long barredFlags = WRITES;
     private volatile @Nullable FollowedServer followed;
     /**
      * Whether there is a pause, a held slot, a read-only role or a server that is followed. Each command that writes reads this while it
@@ -313,6 +319,33 @@ public final class NodeCondition {
     public synchronized void lacksReplicas(boolean on) {
         lacksReplicas = on;
         refresh();
+    }
+
+    // ---- what replies promise ----
+
+    /** Sets whether the node has {@code cluster-write-quorum}, and {@code cluster-linearizable-reads} in addition. */
+    public void promises(boolean quorum, boolean linearizableReads) {
+        writeQuorum = quorum;
+        barredFlags = linearizableReads ? WRITES | CommandFlag.READONLY.bit() : WRITES;
+        linearizable = linearizableReads;
+    }
+
+    public boolean writeQuorum() {
+        return writeQuorum;
+    }
+
+    public boolean linearizable() {
+        return linearizable;
+    }
+
+    /** The flags of the commands to which {@link #bars} applies. */
+    public long barredFlags() {
+        return barredFlags;
+    }
+
+    /** Whether linearizable reads of all slots wait, because this primary hands over to a replica, which may already accept writes. */
+    public boolean handsOver() {
+        return paused() && !replica && delays.paused(ClientDelays.PausePurpose.FAILOVER);
     }
 
     // ---- changes that the node makes by itself ----

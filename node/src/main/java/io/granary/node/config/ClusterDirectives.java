@@ -52,6 +52,9 @@ final class ClusterDirectives {
                     "When the node acknowledges a write. With `majority`, so many replicas must have the write that no replica "
                             + "without it can be elected. With `zones`, one of them is also in another availability zone. Use the same "
                             + "value on all nodes.", "no", "majority", "zones").effective(),
+            flag("cluster-linearizable-reads", false,
+                    "A read at this node, while it is a primary, shows every acknowledged write, and nothing that a failover can take "
+                            + "back. It needs `cluster-write-quorum`. Set it on every node (Granary).").effective().ofNode(),
             of("cluster-preferred-zone", FreeText.optional(TextRule.ZONE), "",
                     "The availability zone in which primaries should run. Of the replicas with the newest data, one in this zone takes "
                             + "over.").effective(),

@@ -34,6 +34,11 @@ final class ConfigUpdate {
                 throw failed(names.get(i), refused.getMessage());
             }
         }
+        String contradiction = configuration.contradiction();
+        if (contradiction != null) {
+            restore();
+            throw failed(names.getFirst(), contradiction);
+        }
         for (int i = 0; i < settings.size(); i++) {
             Setting setting = settings.get(i);
             if (setting.directive().isReloaded() || !setting.raw().equals(before.get(i))) {

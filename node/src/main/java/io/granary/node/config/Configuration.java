@@ -71,6 +71,10 @@ public final class Configuration {
             configuration.file = configuration.directory().resolve(Latin1.toUtf8(arguments.file()));
         }
         new ConfigReader(configuration).read(arguments, standardInput);
+        String contradiction = configuration.contradiction();
+        if (contradiction != null) {
+            throw ConfigFileException.contradiction(contradiction);
+        }
         return configuration;
     }
 
@@ -271,7 +275,13 @@ public final class Configuration {
         if (setting == null || setting.directive().isFixed()) {
             throw new BadValueException("there is no such setting");
         }
+        String before = setting.raw();
         ConfigUpdate.assign(setting, value);
+        String contradiction = contradiction();
+        if (contradiction != null) {
+            setting.assign(before);
+            throw new BadValueException(contradiction);
+        }
     }
 
     /**
@@ -352,6 +362,13 @@ public final class Configuration {
                     + " since we are in cluster mode");
             databases.assign(ofCluster);
         }
+    }
+
+    /** Why values that CONFIG SET can change contradict each other; null if they do not. */
+    @Nullable String contradiction() {
+        boolean quorum = flag("cluster-enabled").value() && !choice("cluster-write-quorum").is("no");
+        return quorum || !flag("cluster-linearizable-reads").value() ? null
+                : "cluster-linearizable-reads yes needs cluster mode with cluster-write-quorum majority or zones";
     }
 
     /** The most databases of a cluster for which the heap of this process is large enough. */

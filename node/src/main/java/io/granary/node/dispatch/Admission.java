@@ -353,6 +353,10 @@ final class Admission {
         // Keys of this write have just moved to another node. The write waits until the hold on the slot ends.
         boolean held = write && (route instanceof Route.Ask || route instanceof Route.TryAgain)
                 && services.condition().holds(unit.slot());
+        if (route instanceof Route.Ask && !held) {
+            // the redirect says that the keys are missing here
+            services.reads().shows(session, write, session.answers().term(), services.reads().endOf(unit.slot()));
+        }
         return held || route instanceof Route.Here ? null
                 : new CommandException(route.error(services.endpoints().of(session.profile().host()), session.profile().secured()));
     }
@@ -425,6 +429,7 @@ final class Admission {
     /** Queues the command of a unit for EXEC. Returns false if the transaction would become too long. */
     boolean queue(Caller caller, Unit unit, ReplyWriter reply) {
         Transaction transaction = caller.transaction();
+        unit.skip();
         if (transaction.broken() || transaction.spoiled()) {
             // This transaction will never run. As in Redis, further commands are not stored, so that a failed transaction
             // cannot grow.

@@ -3,6 +3,7 @@ package io.granary.node.dispatch;
 import io.granary.node.acl.Redaction;
 import io.granary.node.client.Caller;
 import io.granary.node.client.ReplyBatch;
+import io.granary.node.condition.NodeCondition;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
@@ -53,6 +54,14 @@ final class CallReports {
         }
         if (elapsedNanos >= services.slowNanos()) {
             services.slow(caller, command, request, elapsedNanos, nowMs, statistics.calls(index));
+        }
+    }
+
+    /** Reports the end of EXEC. With a quorum, its reply is that to a write even if the queued writes have not run. */
+    void transactionEnded(Caller caller, Unit unit) {
+        NodeCondition condition = services.condition();
+        if (condition.writeQuorum() && !caller.trusted() && !unit.isSkipped() && Admission.needsLease(unit.flags(), condition.replica())) {
+            answers.acknowledgeWrite();
         }
     }
 

@@ -46,6 +46,7 @@ public final class DispatchServices {
     private final PauseBarrier pauseBarrier;
     private final WriteLease lease;
     private final ReplyGate gate;
+    private final ConfirmedReads reads;
     private final Activity activity = new Activity();
     private final ReplicaExpiries replicaExpiries;
     private final BusyScripts busyScripts;
@@ -86,6 +87,7 @@ public final class DispatchServices {
         this.condition = condition;
         this.lease = new WriteLease(clock);
         this.gate = new ReplyGate(lease);
+        this.reads = new ConfirmedReads(log, lease, gate, condition, clock, keyspace.clustered());
         this.replicaExpiries = new ReplicaExpiries(keyspace, condition);
         this.sources = sources;
         this.clusterIndexes = clusterIndexes;
@@ -197,6 +199,11 @@ public final class DispatchServices {
     /** What releases the replies to writes. */
     public ReplyGate gate() {
         return gate;
+    }
+
+    /** What lets replies wait for the changes that they show. */
+    public ConfirmedReads reads() {
+        return reads;
     }
 
     /** Reports when the last write that began before a pause has ended. */

@@ -45,9 +45,6 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
      */
     private static final long TURN_NANOS = 20_000_000;
 
-    /** The flags of commands that may read data of any slot if they have no keys. */
-    private static final long READS = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit() | CommandFlag.RUNS_SCRIPT.bit();
-
     /**
      * The length of the MULTI that belongs to an EXEC. Its bytes count for the slot of the transaction, which is unknown when
      * MULTI arrives.
@@ -59,6 +56,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     private final NodeCondition condition;
     private final WriteLease lease;
     private final ReplyBatch answers;
+    private final ConfirmedReads reads;
     private final UnitLog log;
     private final ReplyWriter reply;
     private final ReplyBuffer replies;
@@ -85,6 +83,8 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     private boolean leased;
     /** When the batch began. */
     private long begunNanos;
+    /** The number of requests in the batch whose reads are noted. */
+    private int noted;
 
     /** {@code random} is this loop's own. */
     Dispatcher(
@@ -107,6 +107,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         this.log = services.log();
         this.lease = services.lease();
         this.answers = new ReplyBatch(services.gate(), services.clock());
+        this.reads = services.reads();
         this.reply = buffers.writer();
         this.replies = buffers.replies();
         this.random = random;
@@ -302,8 +303,9 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             if (batch.count() > 1) {
                 batch.prefetch(session.database());
             }
+            noted = 0;
             int ran = runBatch(session);
-            noteReads(session, ran);
+            noteReads(ran);
             if (ran < batch.count()) {
                 session.decoder().reset();
                 batch.trim(ran);
@@ -355,7 +357,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             }
             if (after > REPLY_BYTES_BEFORE_FLUSH) {
                 execution.kept().release();
-                noteReads(session, i + 1);
+                noteReads(i + 1);
                 session.flush();
                 after = replies.size();
             }
@@ -375,20 +377,10 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         return session.mayRun();
     }
 
-    /** Lets the replies wait until the append-only file has the changes that the first requests of the batch may have read. */
-    private void noteReads(ClientSession session, int count) {
-        boolean queued = count == 1 && session.transaction().open();
-        if (!log.active() || !answers.readsWait() || queued) {
-            return;
-        }
-        for (int i = 0; i < count; i++) {
-            Unit unit = batch.unit(i);
-            // A transaction may also read data of other slots.
-            int slot = unit.isTransaction() ? Router.NO_KEYS : unit.slot();
-            if (slot >= 0 || (unit.flags() & READS) != 0 || unit.isTransaction()) {
-                answers.read(log.endOf(slotCounts == null && slot >= 0 ? Router.groupOf(unit.command(), unit.hash()) : slot));
-            }
-        }
+    /** Lets the replies to the first requests of the batch wait for the changes that they show. */
+    private void noteReads(int count) {
+        reads.note(answers, batch, noted, count);
+        noted = count;
     }
 
     /** Runs a request and adds its costs to the statistics of its slot. */

@@ -204,6 +204,9 @@ final class Execution {
         } else if (outcome == Outcome.RAN) {
             if (!unit.locksItsSlot()) {
                 completeUnlocked(mark);
+                if (unit.isTransaction()) {
+                    reports.transactionEnded(caller, unit);
+                }
             }
             finish(caller, unit, reply.errors() - errors - locked.errorsInside(), mark);
             if (sources != null && !caller.trusted() && client(caller).suspension().preparation() != null) {
@@ -317,8 +320,7 @@ final class Execution {
         }
         outer = unit;
         if ((unit.flags() & Admission.WRITES) == 0) {
-            runAndServe(unit);
-            return Outcome.RAN;
+            return readUnlocked(caller, unit);
         }
         gate.enter();
         try {
@@ -334,6 +336,23 @@ final class Execution {
         } finally {
             gate.leave();
         }
+    }
+
+    private Outcome readUnlocked(Caller caller, Unit unit) {
+        if (condition.bars() && barred(caller, unit, heldSlot(unit)) == Outcome.PAUSED) {
+            return Outcome.PAUSED;
+        }
+        if (!condition.linearizable() || !ConfirmedReads.readsWithoutLocks(unit.command())) {
+            runAndServe(unit);
+            return Outcome.RAN;
+        }
+        keyspace.lockAll();
+        try {
+            runAndServe(unit);
+        } finally {
+            keyspace.unlockAll();
+        }
+        return Outcome.RAN;
     }
 
     /** Runs a unit that may hold locks of any slots, and serves the clients that are blocked on keys of these slots. */
@@ -360,8 +379,13 @@ final class Execution {
      * gate.
      */
     private Outcome barred(Caller caller, Unit unit, int slot) {
-        if ((unit.flags() & Admission.WRITES) == 0 || caller.trusted()) {
+        if ((unit.flags() & condition.barredFlags()) == 0 || caller.trusted()) {
             return Outcome.RAN;
+        }
+        if ((unit.flags() & Admission.WRITES) == 0) {
+            // a linearizable read: another node may already accept writes
+            boolean held = slot != NO_HOLD && condition.holds(slot) && !condition.replica();
+            return held || condition.handsOver() ? Outcome.PAUSED : Outcome.RAN;
         }
         if (mayWriteNoMore(caller, unit)) {
             return Outcome.REFUSED;
@@ -487,6 +511,7 @@ final class Execution {
         if (elsewhere == null) {
             return true;
         }
+        unit.skip();
         refusals.elsewhere(caller, elsewhere.text());
         return false;
     }

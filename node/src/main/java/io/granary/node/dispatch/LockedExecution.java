@@ -95,6 +95,9 @@ final class LockedExecution {
         boolean completed = body(unit, command.body(), slot, nowMs);
         if (call.recording()) {
             record(command, slot, completed);
+            if ((command.flagBits() & Admission.WHOLE_WRITE) == Admission.WHOLE_WRITE && !call.effects().isEmpty()) {
+                call.effects().anySlot();
+            }
         }
         long more = reply.errors() - errors;
         errorsInside += more;

@@ -51,6 +51,7 @@ final class Refusals {
         if (reason == Errors.READ_ONLY && (isForCluster(caller, unit) || isForPrimary(caller, unit))) {
             return true;
         }
+        unit.skip();
         if (caller.standalone() && caller instanceof ClientSession session
                 && (redirected || reason == Errors.READ_ONLY || reason == Errors.MASTER_DOWN)) {
             session.leave();

@@ -5,7 +5,9 @@ import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.Group;
 import io.granary.slots.keyspace.Keyspace;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Unit {
 
+    /** The commands beside reads that a client may send again without any harm. */
+    private static final Set<String> HARMLESS = Set.of("ping", "echo", "asking", "multi", "watch", "unwatch", "discard");
+
     @SuppressWarnings("NullAway.Init")
     private Request request;
     private @Nullable Command<NodeCall> command;
@@ -24,6 +29,8 @@ public final class Unit {
     private long flags;
     private long commonFlags;
     private @Nullable CommandQueue queue;
+    private boolean queueOnlyReads;
+    private boolean skipped;
 
     /**
      * Makes this the unit of a single command.
@@ -40,6 +47,7 @@ public final class Unit {
         flags = newCommand == null ? 0 : newCommand.flagBits();
         commonFlags = flags;
         queue = null;
+        skipped = false;
     }
 
     /** The hash of the first key of a request, with which the tables of its slot are searched; 0 if the request has no keys. */
@@ -58,6 +66,8 @@ public final class Unit {
         flags = other.flags;
         commonFlags = other.commonFlags;
         queue = other.queue;
+        queueOnlyReads = other.queueOnlyReads;
+        skipped = false;
     }
 
     /** Makes this unit a transaction: its command, EXEC, runs the queued commands. Its own keys are those of its conditions. */
@@ -66,6 +76,28 @@ public final class Unit {
         slot = request.count() > 1 ? Router.join(queued.slot(), slot) : queued.slot();
         flags |= queued.flags();
         commonFlags &= queued.commonFlags();
+        queueOnlyReads = (queued.commonFlags() & CommandFlag.READONLY.bit()) != 0;
+    }
+
+    /** Notes that the unit is answered although it has not run: it is refused, redirected or queued. */
+    void skip() {
+        skipped = true;
+    }
+
+    boolean isSkipped() {
+        return skipped;
+    }
+
+    /** Whether the unit has no effect, so that a client may send it again. Reading from a cursor of a search advances the cursor. */
+    public boolean isRepeatable() {
+        if ((flags & Admission.WRITES) != 0) {
+            return false;
+        }
+        if (queue != null) {
+            return queueOnlyReads;
+        }
+        return has(CommandFlag.READONLY) ? command().group() != Group.SEARCH || !command().fullName().startsWith("ft.cursor")
+                : HARMLESS.contains(command().fullName());
     }
 
     /** Its request; the one with EXEC for a transaction. */

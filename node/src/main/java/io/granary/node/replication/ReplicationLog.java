@@ -49,7 +49,9 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     private Runnable onActivity = () -> { };
     private Runnable onDropped = () -> { };
     private boolean active;
-    /** Not null while the append-only file reads the log. */
+    private volatile boolean recorded;
+    private volatile boolean confirmed;
+    /** Not null while replies may wait for the log: for the append-only file, or for replicas. Changed under the lock. */
     private volatile @Nullable SlotEnds ends;
     private volatile ReplicationIds ids;
     /** Written by {@link #publish} after the bytes. Reads are volatile. */
@@ -226,7 +228,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         lock.lock();
         active = on;
         database = Effects.NO_DATABASE;
-        // a new primary may have received changes that are not in its append-only file yet
+        // a new primary may have received changes that are not in its append-only file yet, or that its replicas lack
         noteChange(Effects.NO_SLOT);
         lock.unlock();
         onActivity.run();
@@ -248,9 +250,9 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
             // before a new offset is published, so that no reader looks for it in a block of the old history
             generation++;
             blocks.drop();
-            if (recorded()) {
+            if (ends != null) {
                 // the offsets of the old history say nothing about the new one
-                recorded(true);
+                ends = new SlotEnds(clustered);
             }
         } finally {
             lock.unlock();
@@ -275,7 +277,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         try {
             database = unit.write(database, clustered, copying);
             publish();
-            noteChange(unit.slot());
+            noteChange(unit.hasSeveralSlots() ? Effects.NO_SLOT : unit.slot());
             return blocks.end();
         } finally {
             lock.unlock();
@@ -373,11 +375,39 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
 
     /** Whether the log is kept even without replicas, because the append-only file reads it. */
     public boolean recorded() {
-        return ends != null;
+        return recorded;
     }
 
     public void recorded(boolean on) {
-        ends = on ? new SlotEnds() : null;
+        lock.lock();
+        recorded = on;
+        keepEnds();
+        lock.unlock();
+    }
+
+    /** Whether the log is kept even without replicas, because replies wait for those that come back: {@code cluster-write-quorum}. */
+    public boolean confirmed() {
+        return confirmed;
+    }
+
+    public void confirmed(boolean on) {
+        lock.lock();
+        boolean begins = on && !confirmed;
+        confirmed = on;
+        keepEnds();
+        if (begins && active) {
+            // any slot may have changes that the replicas lack
+            noteChange(Effects.NO_SLOT);
+        }
+        lock.unlock();
+    }
+
+    private void keepEnds() {
+        if (!recorded && !confirmed) {
+            ends = null;
+        } else if (ends == null) {
+            ends = new SlotEnds(clustered);
+        }
     }
 
     @Override

@@ -5,11 +5,10 @@ import io.granary.slots.Slot;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Where the last change of each slot ends in the replication log. Clients that read a slot wait until the append-only file
- * contains this offset. Written while the log is locked. From any thread.
+ * Where the last change of each slot ends in the replication log. A reply that shows a slot may have to wait until the log
+ * is safe up to this offset. Written while the log is locked. From any thread.
  *
- * <p>Without a cluster, keys are divided by their hash instead, and the number 0 stands for all of them. For simplicity, it also does
- * so in a cluster.
+ * <p>Without a cluster, keys are divided by their hash instead, and the number 0 stands for all of them.
  *
  * <p>A change is noted before the lock of its slot is released. So a thread that has read the slot under this lock finds at least
  * the offset of what it has read.
@@ -19,10 +18,16 @@ final class SlotEnds {
     private final AtomicLongArray ofSlot = new AtomicLongArray(Slot.COUNT);
     private volatile long ofAll;
     private volatile long latest;
+    /** Lower numbers stand for all slots. */
+    private final int first;
 
-    /** Notes a change of one slot, or of all slots if the number is not positive. */
+    SlotEnds(boolean clustered) {
+        first = clustered ? 0 : 1;
+    }
+
+    /** Notes a change of one slot, or of all slots. */
     void changed(int slot, long offset) {
-        if (slot > 0) {
+        if (slot >= first) {
             ofSlot.setOpaque(slot, offset);
         } else {
             ofAll = offset;
@@ -38,8 +43,8 @@ final class SlotEnds {
         latest = offset;
     }
 
-    /** The end of the last change of a slot, or of any slot if the number is not positive. */
+    /** The end of the last change of a slot, or of any slot. */
     long of(int slot) {
-        return slot <= 0 ? latest : Math.max(ofAll, ofSlot.getOpaque(slot));
+        return slot < first ? latest : Math.max(ofAll, ofSlot.getOpaque(slot));
     }
 }

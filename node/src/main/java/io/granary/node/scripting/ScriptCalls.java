@@ -2,6 +2,7 @@ package io.granary.node.scripting;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.client.Caller;
+import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.ScriptExecution;
@@ -47,6 +48,7 @@ final class ScriptCalls {
     private static final CommandException DOWN_FOR_WRITES =
             Errors.err("Script attempted to execute a write command while the cluster is down and readonly");
     private static final String BUSY_KEY = "A key that the script has not declared is in use by another script";
+    private static final String MOVING_KEY = "A key that the script has not declared is moving to another node";
     private static final CommandException BUSY_BEFORE_WRITES = new CommandException("TRYAGAIN " + BUSY_KEY);
     /** After TRYAGAIN, clients would run the script again, and so repeat what it has written. */
     private static final CommandException BUSY_AFTER_WRITES = Errors.err(BUSY_KEY);
@@ -65,6 +67,9 @@ final class ScriptCalls {
     private ScriptFlags flags = ScriptFlags.COMPATIBLE;
     private boolean readOnly;
     private int slot;
+    /** The slot of the declared keys, and the further slots that the script has used. */
+    private int declared;
+    private final BitSet undeclared = new BitSet();
     private int database;
     private boolean wrote;
     /** The cluster as the script sees it, once it has used a key. If the cluster goes down later, the script must not end between two writes. */
@@ -107,7 +112,9 @@ final class ScriptCalls {
         caller = call.caller();
         flags = newFlags;
         readOnly = readOnlyCommand || newFlags.noWrites();
-        slot = newFlags.anySlot() || !keyspace.numbers().areDistributed(caller.database()) ? Router.NO_KEYS : declaredSlot(call.request());
+        declared = keyspace.numbers().areDistributed(caller.database()) ? declaredSlot(call.request()) : Router.NO_KEYS;
+        slot = newFlags.anySlot() ? Router.NO_KEYS : declared;
+        undeclared.clear();
         wrote = false;
         view = null;
         database = caller.database();
@@ -241,12 +248,27 @@ final class ScriptCalls {
             throw caller.trusted() || services.view().isMine(found) ? SEVERAL_SLOTS : OTHER_NODE;
         }
         lock(found);
+        if (found != declared && !undeclared.get(found)) {
+            requireNotHeld(found);
+            undeclared.set(found);
+        }
         ClusterView seen = viewFor(found);
         if (!caller.trusted() && !Router.runsHere(seen, found)) {
             requireHere(execution.route(caller, command, request, seen, found));
         }
         slot = found;
         view = seen;
+    }
+
+    /**
+     * Refuses a slot that is being handed over. The script has waited only for the slot of its declared keys. A hold that begins later waits
+     * for the lock of the slot.
+     */
+    private void requireNotHeld(int found) {
+        NodeCondition condition = services.condition();
+        if (!caller.trusted() && !condition.replica() && (!readOnly || condition.linearizable()) && condition.holds(found)) {
+            throw wrote || script.inTransaction() ? Errors.err(MOVING_KEY) : new CommandException("TRYAGAIN " + MOVING_KEY);
+        }
     }
 
     /** The view that decides on a slot whose lock is held. A further slot may have been handed over before the script had its lock. */
@@ -261,10 +283,10 @@ final class ScriptCalls {
 
     /**
      * Whether a command such as RANDOMKEY takes the locks of other keys, while this script already holds some. Another script may hold these
-     * locks and wait for this one. Fast commands, such as DBSIZE, take no locks.
+     * locks and wait for this one. Fast commands, such as DBSIZE, take no locks, but need them for linearizable reads.
      */
     private boolean looksForKeys(Command<NodeCall> command) {
-        return !command.is(CommandFlag.FAST) && (!taken.isEmpty() || holdsKeys());
+        return command.is(CommandFlag.FAST) ? services.condition().linearizable() : !taken.isEmpty() || holdsKeys();
     }
 
     private static void requireHere(Route route) {

@@ -7,6 +7,7 @@ import io.granary.node.client.ClientSession;
 import io.granary.node.client.LoopBuffers;
 import io.granary.node.condition.BusyScript;
 import io.granary.node.condition.BusyScripts;
+import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.node.dispatch.Dispatcher;
 import io.granary.node.dispatch.SuspendableScripts;
 import io.granary.node.dispatch.Unit;
@@ -156,9 +157,16 @@ final class ScriptLane {
         buffers.replies().drain(reply::add);
         int term = own.answers().hasWrites() ? own.answers().term() : NO_WRITE;
         long loggedTo = own.answers().loggedTo();
+        ConfirmedReads reads = own.services().reads();
+        int begunTerm = own.answers().term();
+        long readTo = reads.endOf(Effects.NO_SLOT);
+        boolean repeatable = unit.isRepeatable();
         client.reply(term, writer -> {
             main.answers().logged(loggedTo);
-            run.session.suspension().read(own.services().log().endOf(Effects.NO_SLOT));
+            if (!repeatable) {
+                main.answers().hadEffect();
+            }
+            reads.shows(run.session, term != NO_WRITE, begunTerm, readTo);
             reply.forEach(writer::raw);
         }, () -> reply.forEach(ByteBuf::release));
         if (run.failure != null) {

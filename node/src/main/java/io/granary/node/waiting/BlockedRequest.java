@@ -5,6 +5,7 @@ import io.granary.node.client.BlockedClient;
 import io.granary.node.client.BlockedCommand;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.KeyTracking;
+import io.granary.node.client.Suspension;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.WokenExecution;
@@ -44,6 +45,8 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     private final byte[][] keys;
     private final int database;
     private final int slot;
+    /** The term of the lease in which the client has found no data; {@link Suspension#NO_WRITE} at a replica. */
+    private final int begunTerm;
     private final BlockedClient client;
     private final LoopStatistics statistics;
     private final @Nullable KeyTracking reader;
@@ -69,6 +72,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
         this.command = services.table().find(request);
         this.database = call.database();
         this.slot = call.store().slot();
+        this.begunTerm = services.condition().replica() ? Suspension.NO_WRITE : call.session().answers().term();
         this.statistics = statistics;
         this.reader = call.reader(command);
         keys = new byte[wait.behindKeys() - wait.firstKey()][];
@@ -181,12 +185,18 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     /**
      * Answers the client that was claimed.
      *
+     * @param term the term of the lease in which the command has run; {@link Suspension#NO_WRITE} for a read at a replica
      * @param writeOffset the end of the command's change in the log; negative if it has changed nothing
      * @param readTo the end of the last change that the command has read
      */
     void reply(int term, long writeOffset, long readTo, List<ByteBuf> encoded) {
-        client.reply(term, writer -> {
-            session.suspension().read(readTo);
+        boolean write = command.is(CommandFlag.WRITE);
+        client.reply(!write && services.condition().linearizable() ? Suspension.NO_WRITE : term, writer -> {
+            if (term == Suspension.NO_WRITE) {
+                session.suspension().read(readTo);
+            } else {
+                services.reads().shows(session, write, term, readTo);
+            }
             if (writeOffset >= 0) {
                 session.profile().lastWriteOffset(writeOffset);
             }
@@ -252,6 +262,14 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
 
     @Override
     public void timedOut(ReplyWriter reply) {
+        boolean write = command.is(CommandFlag.WRITE);
+        if (begunTerm != Suspension.NO_WRITE && services.reads().applies(write)) {
+            // the reply says that the keys have no data
+            services.reads().shows(session, write, begunTerm, services.reads().endOf(slot));
+            if (write) {
+                session.answers().hadEffect();
+            }
+        }
         reply.nullArray();
     }
 

@@ -120,6 +120,8 @@ final class LoopFixture implements AutoCloseable {
         families.add(new ClientCommands(registry, condition, barrier, busyScripts).table());
         families.add(new ServerCommands(_ -> null, shutdown, busyScripts).table());
         families.add(ClusterModeCommands.TABLE);
+        Scripting scripting = new Scripting(configuration, busyScripts, Clock.SYSTEM, NodeLog.silent());
+        families.addAll(scripting.families());
         families.add(commands);
         table = new CommandTable<>(families);
         MemoryGuard guard = new MemoryGuard(
@@ -129,8 +131,7 @@ final class LoopFixture implements AutoCloseable {
                 keyspace, table, new CallSettingsSource(guard, condition, configuration), clock, condition,
                 barrier, busyScripts, units, guard, registry.monitors(), new SlowLog(), new ObservedCalls(configuration),
                 new LatencyEvents(), view, faults, new Endpoints(configuration), null, null, configuration);
-        dispatchers = new Dispatchers(
-                services, new BlockedRequests(), new Scripting(configuration, busyScripts, Clock.SYSTEM, NodeLog.silent()).suspendable());
+        dispatchers = new Dispatchers(services, new BlockedRequests(), scripting.suspendable());
         lease = services.lease();
         gate = services.gate();
         dispatcher = dispatchers.make(buffers, new SplittableRandom(2));

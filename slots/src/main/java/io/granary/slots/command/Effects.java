@@ -83,6 +83,7 @@ public final class Effects implements AutoCloseable {
     private long begun;
     private int count;
     private int slot = NO_SLOT;
+    private boolean severalSlots;
 
     // Arguments that were not copied. Each of them belongs before a position of the text.
     private MemorySegment[] sources = new MemorySegment[4];
@@ -111,10 +112,21 @@ public final class Effects implements AutoCloseable {
         return slot;
     }
 
-    /** Sets the slot of the unit's keys. All keys of a unit lie in the same slot. */
+    /** Sets the slot of the unit's keys. Only a script can change keys of several slots: then the last one counts. */
     public Effects slot(int ofAllKeys) {
+        severalSlots |= slot != NO_SLOT && slot != ofAllKeys;
         slot = ofAllKeys;
         return this;
+    }
+
+    /** Notes that a command of the unit may have changed any slot. */
+    public void anySlot() {
+        severalSlots = true;
+    }
+
+    /** Whether the unit may have changed other slots than {@link #slot()}. */
+    public boolean hasSeveralSlots() {
+        return severalSlots;
     }
 
     /** Begins a request. The caller then adds {@code argc} arguments. */
@@ -340,6 +352,7 @@ public final class Effects implements AutoCloseable {
     public void clear() {
         count = 0;
         slot = NO_SLOT;
+        severalSlots = false;
         end = 0;
         Arrays.fill(sources, 0, pieces, null);
         if (pieces > KEPT_PIECES) {

@@ -46,7 +46,7 @@ final class LaterReplies {
     void answer(ClientSession session, long timeoutMs, Work work) {
         BlockedClient client = block(session, timeoutMs);
         boolean resp3 = session.resp3();
-        Thread.ofVirtual().name("cluster-search").start(() -> send(client, write(resp3, work)));
+        Thread.ofVirtual().name("cluster-search").start(() -> send(client, write(resp3, work), () -> { }));
     }
 
     /** Blocks a client until {@link #send}. */
@@ -54,10 +54,17 @@ final class LaterReplies {
         return session.suspension().block(timeoutMs, reply -> reply.error(TIMED_OUT));
     }
 
-    /** Sends a reply and releases it. */
-    static void send(BlockedClient client, ByteBuf reply) {
+    /**
+     * Sends a reply and releases it.
+     *
+     * @param before runs on the client's event loop when the reply is written
+     */
+    static void send(BlockedClient client, ByteBuf reply, Runnable before) {
         if (client.claim()) {
-            client.reply(Suspension.NO_WRITE, writer -> writer.raw(reply), reply::release);
+            client.reply(Suspension.NO_WRITE, writer -> {
+                before.run();
+                writer.raw(reply);
+            }, reply::release);
         } else {
             reply.release();
         }

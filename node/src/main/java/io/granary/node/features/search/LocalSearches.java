@@ -236,7 +236,7 @@ final class LocalSearches implements AutoCloseable {
 
     /** Runs a short search. Returns null if it takes longer, or if another search runs. */
     private @Nullable ByteBuf searchBriefly(Request request, SlotQuestion asked, String statistics) {
-        if (request.is(0, "FT.DROPINDEX") || closed || !turn.tryLock()) {
+        if (deletes(request) || closed || !turn.tryLock()) {
             return null;
         }
         try {
@@ -257,7 +257,8 @@ final class LocalSearches implements AutoCloseable {
             long mark = reply.buffer().mark();
             for (int i = 0; i < TRIES; i++) {
                 reply.buffer().rewind(mark);
-                SlotSet served = served(asked);
+                SlotSet current = current(asked.slots());
+                SlotSet served = served(asked).and(current);
                 answer(reply, served, () -> run(request, served, statistics, stepsEndNanos, reply));
                 // the keys of a slot that was handed over may be deleted before the search has read them
                 if (served(asked).containsAll(served)) {
@@ -295,6 +296,22 @@ final class LocalSearches implements AutoCloseable {
         return migrating;
     }
 
+    /** Leaves out the slots to which another node may already accept writes, if reads are linearizable. */
+    private SlotSet current(SlotSet slots) {
+        if (!condition.linearizable()) {
+            return slots;
+        }
+        if (condition.handsOver() || condition.replica()) {
+            return SlotSet.EMPTY;
+        }
+        return condition.bars() ? slots.filter(slot -> !condition.holds(slot)) : slots;
+    }
+
+    /** Whether a request to the nodes deletes keys. */
+    static boolean deletes(Request request) {
+        return request.is(0, "FT.DROPINDEX");
+    }
+
     /** The slots that this node or its primary owns, or imports. */
     private SlotSet served(SlotQuestion asked) {
         ClusterView now = view.get();
@@ -326,7 +343,7 @@ final class LocalSearches implements AutoCloseable {
                     throw SearchCall.LongerException.INSTANCE;
                 }
             }
-            if (request.is(0, "FT.DROPINDEX")) {
+            if (deletes(request)) {
                 delete(NodeSearch.keys(indexes, ClusterSearch.text(request, 1), served));
                 reply.ok();
                 return;

@@ -8,14 +8,17 @@ import static io.granary.slots.command.CommandFlag.READONLY;
 import io.granary.gossip.ClusterView;
 import io.granary.modules.search.MergedAggregations;
 import io.granary.node.client.BlockedClient;
+import io.granary.node.client.ClientSession;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.ClusterIndexes;
+import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.network.NodeConnector;
+import io.granary.node.routing.Router;
 import io.granary.node.shared.SharedIndexes;
 import io.granary.node.system.Clock;
 import io.granary.resp.Request;
@@ -43,21 +46,23 @@ public final class SearchService implements NodeFeature {
     private final ClusterSearch search;
     private final ForgottenIndexes forgotten;
     private final Supplier<BackgroundCommands> deleting;
+    private final Supplier<ConfirmedReads> reads;
 
     /** @param deleting makes what deletes keys */
     public SearchService(
             SharedIndexes definitions, Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition,
             NodeConnector connector, Clock clock, Supplier<ByteBufAllocator> allocator, Supplier<BackgroundCommands> deleting,
-            SplittableRandom random, Faults faults, LinkFile links) {
+            Supplier<ConfirmedReads> reads, SplittableRandom random, Faults faults, LinkFile links) {
         this.definitions = definitions;
         this.deleting = deleting;
+        this.reads = reads;
         LaterReplies replies = new LaterReplies(allocator, keyspace.heapShare(), faults);
         local = new LocalSearches(keyspace, view, condition, clock, replies, random.split(), faults, links);
         connections = new ShardConnections(connector);
         aggregations = new MergedAggregations(
                 keyspace.heapShare(), () -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()));
         Definitions changes = new Definitions(definitions, keyspace);
-        Shards shards = new Shards(view, local, connections, clock);
+        Shards shards = new Shards(view, local, connections, reads, clock);
         Supplier<SplittableRandom> generators = () -> {
             synchronized (this) {
                 return random.split();
@@ -113,8 +118,16 @@ public final class SearchService implements NodeFeature {
             return;
         }
         search.requireRights(copy, call::mayUseKeysWith);
-        BlockedClient client = LaterReplies.block(call.session(), 0);
-        local.search(copy, slots, ClusterSearch.text(call.request(), 3), found -> LaterReplies.send(client, found));
+        ClientSession session = call.session();
+        BlockedClient client = LaterReplies.block(session, 0);
+        ConfirmedReads confirmed = reads.get();
+        int term = session.answers().term();
+        boolean write = LocalSearches.deletes(copy);
+        local.search(copy, slots, ClusterSearch.text(call.request(), 3), found -> LaterReplies.send(client, found, () -> {
+            if (confirmed.applies(write)) {
+                confirmed.shows(session, write, term, confirmed.endOf(Router.NO_KEYS));
+            }
+        }));
     }
 
     /** Ends the searches. */

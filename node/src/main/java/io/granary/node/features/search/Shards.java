@@ -5,10 +5,12 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
 import io.granary.modules.search.NodeSearch;
 import io.granary.modules.search.rows.RowMemory;
+import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
+import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
@@ -44,9 +46,9 @@ final class Shards {
     private static final String OLD = "ERR unknown subcommand";
     /**
      * The beginnings of errors of nodes that will answer later, or whose replica may answer: they still load, have not heard of the index,
-     * or are of an older version.
+     * cannot confirm what they have read, or are of an older version.
      */
-    private static final List<String> LATER = List.of(NodeSearch.UNKNOWN, "LOADING", "MASTERDOWN", OLD);
+    private static final List<String> LATER = List.of(NodeSearch.UNKNOWN, "LOADING", "MASTERDOWN", "TRYAGAIN", OLD);
     /** After so many tries, no replica has answered for a node of an older version. */
     private static final int OLD_ROUNDS = 5;
 
@@ -55,10 +57,14 @@ final class Shards {
     private final Supplier<@Nullable ClusterView> view;
     private final LocalSearches local;
     private final ShardConnections others;
+    private final Supplier<ConfirmedReads> reads;
     private final Clock clock;
     private volatile @Nullable Owners known;
 
-    Shards(Supplier<@Nullable ClusterView> view, LocalSearches local, ShardConnections others, Clock clock) {
+    Shards(
+            Supplier<@Nullable ClusterView> view, LocalSearches local, ShardConnections others, Supplier<ConfirmedReads> reads,
+            Clock clock) {
+        this.reads = reads;
         this.view = view;
         this.local = local;
         this.others = others;
@@ -307,7 +313,11 @@ final class Shards {
 
     private @Nullable Part askMyself(byte[][] request, String statistics, SlotQuestion wanted, long endNanos) throws InterruptedException {
         CompletableFuture<Frame> answer = new CompletableFuture<>();
-        local.search(InternalRequests.of(request), wanted, statistics, reply -> {
+        Request own = InternalRequests.of(request);
+        ConfirmedReads confirmed = reads.get();
+        int term = confirmed.term();
+        boolean waits = confirmed.applies(LocalSearches.deletes(own));
+        local.search(own, wanted, statistics, reply -> {
             try {
                 answer.complete(Frame.of(List.of(reply)));
             } catch (RuntimeException | Error fault) {
@@ -315,7 +325,8 @@ final class Shards {
             }
         });
         try {
-            return part(answer.get(Math.max(0, endNanos - clock.nanos()), TimeUnit.NANOSECONDS));
+            Part part = part(answer.get(Math.max(0, endNanos - clock.nanos()), TimeUnit.NANOSECONDS));
+            return !waits || confirmed.await(term, endNanos) ? part : null;
         } catch (TimeoutException _) {
             return null;
         } catch (ExecutionException fault) {

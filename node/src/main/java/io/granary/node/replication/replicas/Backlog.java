@@ -61,7 +61,7 @@ final class Backlog {
             return;
         }
         boolean old = settings.backlogNanos() > 0 && clock.nanos() - links.emptySinceNanos() > settings.backlogNanos();
-        if (!old || !links.isEmpty() || !history.active() || history.recorded()) {
+        if (!old || !links.isEmpty() || !history.active() || history.recorded() || history.confirmed()) {
             return;
         }
         keyspace.lockAll();

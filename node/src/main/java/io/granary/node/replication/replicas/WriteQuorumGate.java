@@ -6,11 +6,13 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.WriteQuorum;
 import io.granary.node.client.ReplyGate;
-import io.granary.node.config.ChoiceSetting;
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.config.ChangeListener;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.TextSetting;
 import io.granary.node.log.NodeLog;
+import io.granary.node.replication.ReplicationLog;
 import io.granary.node.system.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,12 +34,14 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     private final Supplier<ReplicaProgress[]> replicas;
     private final StreamRequests stream;
     private final QuorumQuestions questions;
+    private final ReplicationLog history;
+    private final NodeCondition condition;
     private final Supplier<ReplyGate> gate;
     private final GoodReplicas good;
     private final EndedProcesses ended;
     private final Clock clock;
     private final NodeLog log;
-    private final ChoiceSetting mode;
+    private final Configuration configuration;
     private final LongSetting patienceMs;
     private final TextSetting zone;
     /** Its monitor guards it and the fields that follow. */
@@ -48,6 +52,8 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     /** Since when replies have waited for the same part of the log; 0 if no reply waits. */
     private long stuckSinceNanos;
     private boolean stuck;
+    /** The value of {@code cluster-write-quorum}. The setting itself shows a value for a moment that CONFIG SET then refuses. */
+    private volatile String mode = "no";
     private volatile boolean active;
     /** Also false while no replica counts. */
     private volatile boolean delaysReplies;
@@ -60,22 +66,37 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     WriteQuorumGate(
             Supplier<@Nullable ClusterView> view, Supplier<@Nullable CountedReplicas> before,
             Supplier<ReplicaProgress[]> replicas, StreamRequests stream, QuorumQuestions questions,
-            Supplier<ReplyGate> gate, GoodReplicas good,
+            ReplicationLog history, NodeCondition condition, Supplier<ReplyGate> gate, GoodReplicas good,
             EndedProcesses ended, Clock clock, NodeLog log, Configuration configuration) {
         this.view = view;
         this.before = before;
         this.replicas = replicas;
         this.stream = stream;
         this.questions = questions;
+        this.history = history;
+        this.condition = condition;
         this.gate = gate;
         this.good = good;
         this.ended = ended;
         this.clock = clock;
         this.log = log;
-        mode = configuration.choice("cluster-write-quorum");
+        this.configuration = configuration;
         patienceMs = configuration.number("cluster-node-timeout");
         zone = configuration.text("availability-zone");
-        mode.onChange(this::look);
+        ChangeListener changed = () -> {
+            configure();
+            look();
+        };
+        configuration.choice("cluster-write-quorum").onChange(changed);
+        configuration.flag("cluster-linearizable-reads").onChange(changed);
+        configure();
+    }
+
+    private void configure() {
+        mode = configuration.choice("cluster-write-quorum").value();
+        boolean on = configuration.flag("cluster-enabled").value() && !mode.equals("no");
+        history.confirmed(on);
+        condition.promises(on, configuration.flag("cluster-linearizable-reads").value());
     }
 
     /** Whether replies to writes wait for the replicas that count. */
@@ -105,12 +126,12 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         synchronized (quorum) {
             ClusterView now = view.get();
             boolean leads = now != null && now.myself().isPrimary();
-            if (now == null || !leads || mode.is("no")) {
+            if (now == null || !leads || mode.equals("no")) {
                 boolean follows = now != null && !leads;
                 predecessor = follows ? now.myself().primary() : null;
                 end();
                 // replies of a new primary wait until it knows which replicas count
-                hold(follows && !mode.is("no"));
+                hold(follows && !mode.equals("no"));
                 return;
             }
             if (!active) {
@@ -217,7 +238,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
 
     @Override
     public boolean countsOtherZones() {
-        return mode.is("zones");
+        return mode.equals("zones");
     }
 
     @Override

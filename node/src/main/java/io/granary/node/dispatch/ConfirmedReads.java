@@ -1,0 +1,156 @@
+package io.granary.node.dispatch;
+
+import io.granary.node.changes.UnitLog;
+import io.granary.node.client.ClientSession;
+import io.granary.node.client.ReplyBatch;
+import io.granary.node.client.ReplyGate;
+import io.granary.node.client.WriteLease;
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.routing.Router;
+import io.granary.node.system.Clock;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandFlag;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Lets a reply wait for the changes that it shows, as the reply to a write waits for its own change. With {@code cluster-write-quorum} this
+ * applies to writes, which read before they change anything. With {@code cluster-linearizable-reads} it applies to reads at a primary, too.
+ *
+ * <p>THE RULE. A request runs at once. After that, this class notes where the last change of its slot ends in the replication log, or the
+ * last change of all if the request may have read other slots. The {@link ReplyGate} sends the reply when the log is safe up to there, and
+ * the lease is valid after that, in the term in which the request began.
+ *
+ * <p>NO FAILOVER TAKES THE REPLY BACK. A change is in the log before its slot is unlocked, so the offset covers all that the request has
+ * seen, also an expiry or an eviction. Enough replicas had this part before the lease ended, so every replica that is elected has it. A
+ * primary does not know which changes are safe when it is promoted, starts or gets a quorum. Then the end of its log counts for all slots.
+ *
+ * <p>THE REPLY IS CURRENT. Another node can acknowledge a write to the slot in two ways. It is elected: the valid lease shows that this had
+ * not happened when the request ran. Or this node hands over, to a replica or to the target of a move. Before that it pauses or holds its
+ * writes, and linearizable reads wait with them ({@code Execution.barred}). A read that has passed this check had arrived before the
+ * hand-over. So the last state of this node was current at some time between the request and its reply.
+ *
+ * <p>REFUSALS. Replies that cannot be confirmed are replaced together. They become TRYAGAIN only if none of their requests had an effect
+ * ({@link Unit#isRepeatable}), and UNCONFIRMED otherwise.
+ */
+public final class ConfirmedReads {
+
+    /** The flags of commands that may read data of any slot if they have no keys. */
+    private static final long READS = CommandFlag.READONLY.bit() | CommandFlag.WRITE.bit() | CommandFlag.RUNS_SCRIPT.bit();
+    /** The flags of commands that may read other slots than that of their keys. */
+    private static final long ANY_SLOT = CommandFlag.RUNS_SCRIPT.bit() | CommandFlag.TOUCHES_ARBITRARY_KEYS.bit();
+    private static final long WITHOUT_LOCKS = CommandFlag.READONLY.bit() | CommandFlag.FAST.bit() | CommandFlag.WHOLE_KEYSPACE.bit();
+    private static final long POLL_NANOS = 100_000;
+
+    private final UnitLog log;
+    private final WriteLease lease;
+    private final ReplyGate gate;
+    private final NodeCondition condition;
+    private final Clock clock;
+    private final boolean clustered;
+
+    ConfirmedReads(UnitLog log, WriteLease lease, ReplyGate gate, NodeCondition condition, Clock clock, boolean clustered) {
+        this.log = log;
+        this.lease = lease;
+        this.gate = gate;
+        this.condition = condition;
+        this.clock = clock;
+        this.clustered = clustered;
+    }
+
+    /** Notes what the requests of a batch from {@code from} to before {@code to} have read. Their locks are released. */
+    void note(ReplyBatch answers, RequestBatch batch, int from, int to) {
+        if (!answers.readsWait() && !applies(answers.hasWrites())) {
+            // the settings may change before the replies are sent
+            answers.hadEffect();
+            return;
+        }
+        for (int i = from; i < to; i++) {
+            Unit unit = batch.unit(i);
+            if (!unit.isSkipped()) {
+                note(answers, unit);
+            }
+        }
+    }
+
+    private void note(ReplyBatch answers, Unit unit) {
+        if (!unit.isRepeatable()) {
+            answers.hadEffect();
+        }
+        int slot = unit.slot();
+        if (slot < 0 && (unit.flags() & READS) == 0 && !unit.isTransaction()) {
+            return;
+        }
+        // The watched keys of a transaction may lie in any slot.
+        boolean anySlot = slot < 0 || unit.isTransaction() || (unit.flags() & ANY_SLOT) != 0;
+        long end = endOf(anySlot ? Router.NO_KEYS : clustered ? slot : Router.groupOf(unit.command(), unit.hash()));
+        answers.read(end);
+        if ((unit.flags() & Admission.WRITES) != 0 && condition.writeQuorum()) {
+            answers.logged(end);
+        }
+        if ((unit.has(CommandFlag.READONLY) || unit.isTransaction()) && condition.linearizable()) {
+            confirm(answers, answers.term(), end);
+        }
+    }
+
+    /** Whether the replies to writes, or those to reads, wait until what they show is confirmed. */
+    public boolean applies(boolean write) {
+        return write && condition.writeQuorum() || condition.linearizable();
+    }
+
+    /** Whether a command would see changes that are not in the log yet, as DBSIZE does. A linearizable read takes all locks for it. */
+    static boolean readsWithoutLocks(Command<?> command) {
+        return (command.flagBits() & WITHOUT_LOCKS) == WITHOUT_LOCKS;
+    }
+
+    /** The term for a request that begins now. */
+    public int term() {
+        return lease.term();
+    }
+
+    /** The end of the last change of a slot, or of any slot for {@link Router#NO_KEYS}. */
+    public long endOf(int slot) {
+        return log.active() ? log.endOf(slot) : 0;
+    }
+
+    /**
+     * Notes what a reply shows that does not come from a command of a batch: a late reply, or a redirect. On the client's event loop, while
+     * the reply is written.
+     *
+     * @param write whether the request is a write
+     * @param term the term in which the request began
+     * @param end as {@link #endOf} has returned it after the request had read its data
+     */
+    public void shows(ClientSession session, boolean write, int term, long end) {
+        session.answers().read(end);
+        if (applies(write)) {
+            confirm(session.answers(), term, end);
+        }
+    }
+
+    private void confirm(ReplyBatch answers, int term, long end) {
+        if (lease.leads() || term != lease.term()) {
+            answers.confirm(term, end);
+        } else if (!condition.replica()) {
+            // a primary that has started without its data, or is about to become a replica
+            answers.confirm(WriteLease.INVALID_TERM, end);
+        }
+    }
+
+    /**
+     * Waits until all that this primary has read since the beginning of a term is confirmed. Returns false if it cannot be confirmed, or if
+     * the time is over. Not for an event loop.
+     */
+    public boolean await(int term, long endNanos) {
+        long end = endOf(Router.NO_KEYS);
+        while (lease.leads() && clock.nanos() - endNanos < 0 && !Thread.currentThread().isInterrupted()) {
+            gate.makeSafe(end);
+            lease.request();
+            ReplyGate.Verdict verdict = gate.verdict(term, end);
+            if (!(verdict instanceof ReplyGate.Verdict.Wait)) {
+                return verdict instanceof ReplyGate.Verdict.Send;
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+        return false;
+    }
+}
