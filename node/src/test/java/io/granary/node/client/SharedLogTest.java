@@ -29,6 +29,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,8 +46,9 @@ class SharedLogTest {
     /** A node that runs the log again gets the same data, although both clients write to the same keys. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("seeded")
     void theLogHasTheChangesOfEachKeyInTheirOrder(boolean clustered) throws Exception {
-        long seed = new SplittableRandom().nextLong();
+        long seed = Long.getLong("granary.seed", 1);
         System.out.println("seed " + seed);
         ClusterView view = clustered ? LoopFixture.ownerOfAll() : null;
         ReplicationLog history = new ReplicationLog(

@@ -193,7 +193,7 @@ class ClusterDatabasesTest {
             assertThat(source.ask("CLUSTER", "GETKEYSINSLOT", slot, "100").lines()).hasSize(5);
             for (String keys = source.ask("CLUSTER", "GETKEYSINSLOT", slot, "2"); !keys.equals("(empty array)");
                     keys = source.ask("CLUSTER", "GETKEYSINSLOT", slot, "2")) {
-                List<String> migrate = new ArrayList<>(List.of("MIGRATE", host, port, "", "0", "5000", "KEYS"));
+                List<String> migrate = new ArrayList<>(List.of("MIGRATE", host, port, "", "0", "30000", "KEYS"));
                 keys.lines().forEach(line -> migrate.add(line.substring(line.indexOf('"') + 1, line.length() - 1)));
                 assertThat(source.ask(migrate.toArray(String[]::new))).isEqualTo("OK");
             }
@@ -229,7 +229,7 @@ class ClusterDatabasesTest {
             source.ask("GET", "{06S}");
             assertThat(source.ask("EXEC")).isEqualTo("1) OK\n2) \"v\"");
             assertThat(source.ask(
-                    "MIGRATE", "127.0.0.1", Integer.toString(two.node(1).port()), "", "2", "5000", "KEYS", "{06S}")).isEqualTo("OK");
+                    "MIGRATE", "127.0.0.1", Integer.toString(two.node(1).port()), "", "2", "30000", "KEYS", "{06S}")).isEqualTo("OK");
             assertThat(source.ask("DBSIZE")).isEqualTo("(integer) 0");
             target.ask("SELECT", "2");
             target.ask("ASKING");

@@ -10,6 +10,7 @@ import io.granary.node.config.Configuration;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.embedded.ShortNodeTimeout;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
@@ -113,7 +114,7 @@ class ClusterDatabasesTravelTest {
             client.ask("SELECT", "3");
             client.ask("SET", "k", "v");
             client.ask("DEL", "k");
-            assertThat(client.ask("WAIT", "1", "10000")).isEqualTo("(integer) 1");
+            assertThat(client.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
             if (appendOnly.equals("yes")) {
                 rewrite(node.port());
             }
@@ -144,7 +145,7 @@ class ClusterDatabasesTravelTest {
 
     @Test
     void aReplicaHasThemAfterAFullAndAPartialSyncAndServesThemAfterAFailover() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, with("--cluster-node-timeout", "2000"))) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, FOUR)) {
             fill(cluster.node(0).port());
             EmbeddedNode replica = cluster.node(3);
             replica.stop();
@@ -157,8 +158,11 @@ class ClusterDatabasesTravelTest {
                 client.ask("DEL", "{06S}late");
                 await().atMost(PATIENCE).until(() -> client.ask("WAIT", "1", "1000").equals("(integer) 1"));
             }
-            cluster.node(0).stop();
-            await().atMost(PATIENCE).until(() -> replica.view().myself().isPrimary() && replica.view().ok());
+            try (var _ = new ShortNodeTimeout(cluster)) {
+                cluster.node(0).stop();
+                await().until(() -> replica.view().myself().isPrimary());
+            }
+            await().until(() -> replica.view().ok());
             requireAll(replica.port());
         }
     }
@@ -227,7 +231,7 @@ class ClusterDatabasesTravelTest {
             assertThat(primary.ask("SET", "k", "v")).isEqualTo("OK");
             assertThat(primary.ask("MOVE", "k", "3")).contains("does not have database 3");
             assertThat(primary.ask("GET", "k")).isEqualTo("\"v\"");
-            assertThat(primary.ask("WAIT", "1", "5000")).isEqualTo("(integer) 1");
+            assertThat(primary.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
         }
     }
 

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +36,7 @@ final class GossipDriverTest {
     }
 
     @Test
+    @Tag("system")
     void threeNodesMeetLoseOneAndTakeItBack() throws IOException {
         try (BusNode one = start("one"); BusNode two = start("two")) {
             NodeId third;

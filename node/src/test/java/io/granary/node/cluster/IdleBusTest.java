@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.LateClock;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.system.Clock;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,22 +24,6 @@ final class IdleBusTest {
 
     private static final long CALM_AFTER_MS = 6000;
     private static final long TICK_MS = 100;
-
-    /** The machine's clock, which the test moves forward. */
-    private static final class MovedClock implements Clock {
-
-        private final AtomicLong aheadMs = new AtomicLong();
-
-        @Override
-        public long unixMs() {
-            return System.currentTimeMillis() + aheadMs.get();
-        }
-
-        @Override
-        public long nanos() {
-            return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(aheadMs.get());
-        }
-    }
 
     /** Counts the ticks, and says whether clients write. */
     private static final class CountedTicks extends LoneReplication {
@@ -79,14 +63,14 @@ final class IdleBusTest {
     @Test
     @Tag("system")
     void theBusTicksNoFasterAfterEachRest() throws IOException {
-        MovedClock clock = new MovedClock();
+        LateClock clock = new LateClock();
         CountedTicks replication = new CountedTicks();
         try (BusNode node = BusNode.start(directory, NodePorts.next(), NODE_TIMEOUT_MS, clock, replication)) {
             node.addSlots(0, 16383);
             await().until(() -> node.isHealthyWith(1));
             for (int rest = 0; rest < 3; rest++) {
                 replication.used = false;
-                clock.aheadMs.addAndGet(CALM_AFTER_MS);
+                clock.advance(CALM_AFTER_MS);
                 awaitCalm(replication);
                 replication.used = true;
                 int before = replication.ticks.get();

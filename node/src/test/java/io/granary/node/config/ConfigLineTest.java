@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ConfigLineTest {
@@ -34,8 +35,9 @@ class ConfigLineTest {
     }
 
     @Test
+    @Tag("seeded")
     void whatIsQuotedReadsBackAsItWas() {
-        long seed = new Random().nextLong();
+        long seed = Long.getLong("granary.seed", 1);
         Random random = new Random(seed);
         for (int i = 0; i < 1000; i++) {
             StringBuilder word = new StringBuilder();

@@ -20,8 +20,10 @@ class DroppedMessagesTest {
                 Connection client = one.connect();
                 Connection deaf = other.connect()) {
             assertThat(deaf.ask("DEBUG", "DROP-CLUSTER-PACKET-FILTER", MEET).text()).isEqualTo("OK");
-            client.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(other.port()));
-            await().until(() -> other.log().contains("Dropping packet that matches debug drop filter"));
+            await().until(() -> {
+                client.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(other.port()));
+                return other.log().contains("Dropping packet that matches debug drop filter");
+            });
             assertThat(deaf.ask("CLUSTER", "NODES").text().lines()).hasSize(1);
 
             deaf.ask("DEBUG", "DROP-CLUSTER-PACKET-FILTER", "-1");

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** ACL DRYRUN gives the same results on a node and on redis-server, for users with random rules and all commands with random arguments. */
 @Tag("system")
+@Tag("seeded")
 class DryRunDifferentialTest {
 
     private static final int SEEDS = Integer.getInteger("granary.seeds", 25);

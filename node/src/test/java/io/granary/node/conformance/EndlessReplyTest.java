@@ -23,7 +23,7 @@ class EndlessReplyTest {
     @ParameterizedTest
     @ValueSource(strings = {"HRANDFIELD h", "SRANDMEMBER s", "ZRANDMEMBER z"})
     void theLimitOfTheOutputEndsTheCommand(String command) {
-        try (TestNode node = TestNode.start("--client-output-buffer-limit", "normal 20mb 0 0"); Connection other = node.connect();
+        try (TestNode node = TestNode.start("--client-output-buffer-limit", "normal 2mb 0 0"); Connection other = node.connect();
                 Wire client = Wire.to(node)) {
             fill(other);
             client.send(command + " " + ENDLESS + "\r\nSET later 1\r\n");
@@ -36,7 +36,7 @@ class EndlessReplyTest {
 
     @Test
     void theOtherCommandsOfATransactionRun() {
-        try (TestNode node = TestNode.start("--client-output-buffer-limit", "normal 20mb 0 0"); Connection other = node.connect();
+        try (TestNode node = TestNode.start("--client-output-buffer-limit", "normal 2mb 0 0"); Connection other = node.connect();
                 Wire client = Wire.to(node)) {
             fill(other);
             client.send("MULTI\r\nINCR n\r\nHRANDFIELD h " + ENDLESS + "\r\nINCR n\r\nEXEC\r\n");
@@ -48,9 +48,9 @@ class EndlessReplyTest {
     /** The client gets only what the script returns. */
     @Test
     void aScriptMayReadMoreThanTheLimitOfItsClient() {
-        try (TestNode node = TestNode.start("--client-output-buffer-limit", "normal 20mb 0 0"); Connection client = node.connect()) {
-            client.ask("SETRANGE", "k", "29999999", "x");
-            assertThat(client.ask("EVAL", "return #redis.call('GET', KEYS[1])", "1", "k").text()).isEqualTo("30000000");
+        try (TestNode node = TestNode.start("--client-output-buffer-limit", "normal 2mb 0 0"); Connection client = node.connect()) {
+            client.ask("SETRANGE", "k", "2999999", "x");
+            assertThat(client.ask("EVAL", "return #redis.call('GET', KEYS[1])", "1", "k").text()).isEqualTo("3000000");
         }
     }
 }

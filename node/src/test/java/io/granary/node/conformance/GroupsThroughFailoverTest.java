@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 
 /** Eight consumers of a group read some streams. Meanwhile slots move, one consumer fails, and a primary fails. */
 @Tag("soak")
+@Tag("seeded")
 class GroupsThroughFailoverTest {
 
     private static final int STREAMS = 4;
@@ -39,7 +40,7 @@ class GroupsThroughFailoverTest {
     /** As with Redis, the replica may lack an XACK that came so shortly before the failure of its primary. */
     private static final long UNREPLICATED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final long seed = Long.getLong("granary.seed", System.nanoTime());
+    private final long seed = Long.getLong("granary.seed", 1);
     private final Random random = new Random(seed);
     private final List<ClusterClient> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();

@@ -10,6 +10,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -103,8 +104,9 @@ class IsolationTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"no", "yes"})
+    @Tag("seeded")
     void moneyIsNeitherMadeNorLost(String clustered) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("granary.seed", 1);
         String threads = "3";
         try (LiveServer node = clustered.equals("yes") ? LiveServer.Kind.GRANARY.startOwningAllSlots("--io-threads", threads)
                 : TestNode.start("--io-threads", threads); Wire setUp = Wire.to(node)) {

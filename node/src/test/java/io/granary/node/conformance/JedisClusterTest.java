@@ -37,7 +37,7 @@ class JedisClusterTest {
     @BeforeAll
     void start() {
         cluster = EmbeddedCluster.start(3);
-        client = RedisClusterClient.create(address(cluster.node(1)));
+        client = JedisClients.ofCluster(cluster.node(1).port());
     }
 
     @AfterAll
@@ -51,7 +51,7 @@ class JedisClusterTest {
     @BeforeEach
     void empty() {
         cluster.nodes().forEach(node -> {
-            try (RedisClient direct = RedisClient.create(address(node))) {
+            try (RedisClient direct = JedisClients.ofNode(node.port())) {
                 direct.flushAll();
             }
         });
@@ -76,7 +76,7 @@ class JedisClusterTest {
         }
         long sum = 0;
         for (EmbeddedNode node : cluster.nodes()) {
-            try (RedisClient direct = RedisClient.create(address(node))) {
+            try (RedisClient direct = JedisClients.ofNode(node.port())) {
                 assertThat(direct.dbSize()).isBetween(5461L, 5462L);
                 sum += direct.dbSize();
             }
@@ -106,7 +106,7 @@ class JedisClusterTest {
 
     @Test
     void keysOfSeveralSlotsAreRefusedByANode() {
-        try (RedisClient direct = RedisClient.create(address(cluster.node(0)))) {
+        try (RedisClient direct = JedisClients.ofNode(cluster.node(0).port())) {
             assertThatThrownBy(() -> direct.mget("a", "b")).isInstanceOf(JedisDataException.class)
                     .hasMessage("CROSSSLOT Keys in request don't hash to the same slot");
         }
@@ -115,7 +115,7 @@ class JedisClusterTest {
     @Test
     void aNodeNamesTheOwnerOfAKey() {
         String key = keys.get(Slot.COUNT - 1);
-        try (RedisClient direct = RedisClient.create(address(cluster.node(0)))) {
+        try (RedisClient direct = JedisClients.ofNode(cluster.node(0).port())) {
             assertThatThrownBy(() -> direct.get(key)).isInstanceOfSatisfying(JedisMovedDataException.class, moved -> {
                 assertThat(moved.getSlot()).isEqualTo(Slot.COUNT - 1);
                 assertThat(moved.getTargetNode()).isEqualTo(address(cluster.node(2)));
@@ -153,7 +153,7 @@ class JedisClusterTest {
         try {
             assertThat(client.set(keys.get(slot), "moved")).isEqualTo("OK");
             assertThat(client.get(keys.get(slot))).isEqualTo("moved");
-            try (RedisClient direct = RedisClient.create(address(to))) {
+            try (RedisClient direct = JedisClients.ofNode(to.port())) {
                 assertThat(direct.get(keys.get(slot))).isEqualTo("moved");
                 direct.del(keys.get(slot));
             }

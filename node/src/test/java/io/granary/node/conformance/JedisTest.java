@@ -17,7 +17,6 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import redis.clients.jedis.AbstractTransaction;
-import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.RedisClient;
@@ -47,7 +46,7 @@ class JedisTest {
 
     private RedisClient client(RedisProtocol protocol) {
         RedisClient client = RedisClient.builder().hostAndPort(new HostAndPort("127.0.0.1", node.port()))
-                .clientConfig(DefaultJedisClientConfig.builder().protocol(protocol).clientName("jedis-test").build())
+                .clientConfig(JedisClients.config().protocol(protocol).clientName("jedis-test").build())
                 .build();
         client.flushAll();
         return client;
@@ -142,7 +141,7 @@ class JedisTest {
             HostAndPort address = new HostAndPort("127.0.0.1", locked.port());
             for (Map.Entry<String, Boolean> password : Map.of("secret", true, "wrong", false).entrySet()) {
                 try (RedisClient client = RedisClient.builder().hostAndPort(address).clientConfig(
-                        DefaultJedisClientConfig.builder().user("default").password(password.getKey()).build()).build()) {
+                        JedisClients.config().user("default").password(password.getKey()).build()).build()) {
                     if (password.getValue()) {
                         assertThat(client.set("a", "1")).isEqualTo("OK");
                     } else {

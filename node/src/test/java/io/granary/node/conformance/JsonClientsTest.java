@@ -30,7 +30,6 @@ import org.springframework.data.redis.connection.RedisClusterConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.core.RedisJsonTemplate;
-import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.json.Path2;
 
 /** Spring Data Redis, Jedis and Lettuce change documents on a cluster of six nodes, while a primary fails. */
@@ -123,7 +122,7 @@ class JsonClientsTest {
         private final redis.clients.jedis.RedisClusterClient client;
 
         Jedis(int port) {
-            client = redis.clients.jedis.RedisClusterClient.create(new HostAndPort("127.0.0.1", port));
+            client = JedisClients.ofCluster(port);
         }
 
         @Override

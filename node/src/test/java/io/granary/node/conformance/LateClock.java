@@ -5,11 +5,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The machine's clock, which a test can move forward. So time passes for the node, and the test does not have to wait. */
-final class LateClock implements Clock {
+public final class LateClock implements Clock {
 
     private final AtomicLong aheadMs = new AtomicLong();
 
-    void advance(long ms) {
+    public void advance(long ms) {
         aheadMs.addAndGet(ms);
     }
 

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.granary.slots.transcript.Connection;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,7 +32,7 @@ class PassingTimeTest {
     @Test
     void keysExpireWithoutBeingRead() {
         for (int i = 0; i < 1000; i++) {
-            client.ask("SET", "k" + i, "v", "PX", Integer.toString(1 + ThreadLocalRandom.current().nextInt(60_000)));
+            client.ask("SET", "k" + i, "v", "PX", Integer.toString(1 + 60 * i));
         }
         client.ask("SET", "stays", "v");
         clock.advance(60_000);

@@ -50,14 +50,17 @@ class PauseBarrierTest {
     /** A blocked XREADGROUP with CLAIM writes when an entry has waited long enough. Commands that read must not let it do so. */
     @Test
     void aBlockedClientClaimsNothingDuringThePause() {
-        try (TestNode node = TestNode.start(); Wire operator = Wire.to(node); Wire blocked = Wire.to(node)) {
+        LateClock clock = new LateClock();
+        try (TestNode node = TestNode.startAt(clock); Wire operator = Wire.to(node); Wire blocked = Wire.to(node)) {
             operator.ask("XADD", "stream", "1-0", "field", "a");
             operator.ask("XGROUP", "CREATE", "stream", "group", "0");
             operator.ask("XREADGROUP", "GROUP", "group", "alice", "STREAMS", "stream", ">");
-            blocked.request("XREADGROUP", "GROUP", "group", "bob", "BLOCK", "0", "CLAIM", "3000", "STREAMS", "stream", ">");
+            blocked.request("XREADGROUP", "GROUP", "group", "bob", "BLOCK", "0", "CLAIM", "60000", "STREAMS", "stream", ">");
             await().until(() -> operator.ask("INFO", "clients").contains("blocked_clients:1"));
-            assertThat(operator.ask("CLIENT", "PAUSE", "60000", "WRITE")).isEqualTo("OK");
-            await().until(() -> idleMs(operator) > 3300);
+            assertThat(operator.ask("CLIENT", "PAUSE", "3600000", "WRITE")).isEqualTo("OK");
+            clock.advance(60_000);
+            long dueMs = idleMs(operator);
+            await().until(() -> idleMs(operator) > dueMs + 300);
             operator.ask("CLIENT", "UNPAUSE");
             assertThat(blocked.reply()).contains("\"1-0\"");
         }

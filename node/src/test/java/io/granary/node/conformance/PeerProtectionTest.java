@@ -30,7 +30,7 @@ class PeerProtectionTest {
 
     private static TestNode open(String... directives) {
         List<String> all = new ArrayList<>(List.of(directives));
-        all.addAll(List.of("--repl-diskless-sync-delay", "0", "--cluster-node-timeout", "2000"));
+        all.addAll(List.of("--repl-diskless-sync-delay", "0"));
         return TestNode.startAmongStrangers(PeerProtectionTest::isStranger, all.toArray(String[]::new));
     }
 
@@ -75,8 +75,7 @@ class PeerProtectionTest {
     void aNodeFromTheInternetDoesNotJoinTheCluster() {
         try (TestNode node = open("--cluster-enabled", "yes");
                 TestNode friend = open("--cluster-enabled", "yes", "--bind-source-addr", "127.0.0.1");
-                TestNode stranger = open("--cluster-enabled", "yes", "--bind-source-addr", STRANGER,
-                        "--cluster-announce-ip", "127.0.0.1");
+                TestNode stranger = open("--cluster-enabled", "yes", "--bind-source-addr", STRANGER, "--cluster-announce-ip", "127.0.0.1");
                 Wire toNode = Wire.to(node); Wire toFriend = Wire.to(friend); Wire toStranger = Wire.to(stranger)) {
             String port = Integer.toString(node.port());
             toStranger.ask("CLUSTER", "MEET", "127.0.0.1", port);
@@ -87,6 +86,7 @@ class PeerProtectionTest {
             assertThat(toNode.ask("CLUSTER", "NODES")).doesNotContain(toStranger.ask("CLUSTER", "MYID"));
 
             toNode.ask("CONFIG", "SET", "protected-peers", "no");
+            toStranger.ask("CONFIG", "SET", "cluster-node-timeout", "1000");
             await().until(() -> {
                 // the first handshake may still be running, and then a second CLUSTER MEET has no effect
                 toStranger.ask("CLUSTER", "MEET", "127.0.0.1", port);

@@ -76,6 +76,7 @@ class PropagationTest {
     }
 
     @Test
+    @Tag("seeded")
     void randomRequestsAreToldAsByRedisServer() {
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             List<String> requests = new RandomWrites(seed, true, payload).next(REQUESTS);

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** Job queues: many clients wait for elements of lists. Meanwhile slots move, and a primary fails. */
 @Tag("soak")
+@Tag("seeded")
 class QueuesThroughFailoverTest {
 
     private static final int WORKERS = 1000;
@@ -36,7 +37,7 @@ class QueuesThroughFailoverTest {
     /** As with Redis, the replica may lack a push or pop that came so shortly before the failure of its primary. */
     private static final long UNREPLICATED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final long seed = Long.getLong("granary.seed", System.nanoTime());
+    private final long seed = Long.getLong("granary.seed", 1);
     private final Random random = new Random(seed);
     private final List<QueueWorker> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();

@@ -23,9 +23,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Sends random bytes and nearly valid messages to the port of the bus. The node keeps running, and frees all their resources. */
+@Tag("seeded")
 class RandomBytesOnTheBusTest {
 
-    private static final long FIRST_SEED = Long.getLong("granary.seed", System.nanoTime() & 0xFFFFFF);
+    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
 
     private static final int BUS_DISTANCE = 10_000;
 

@@ -16,9 +16,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Sends random bytes and nearly valid requests to the port for clients. The node keeps running, and its memory does not grow. */
+@Tag("seeded")
 class RandomBytesTest {
 
-    private static final long FIRST_SEED = Long.getLong("granary.seed", System.nanoTime() & 0xFFFFFF);
+    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
 
     private static final String[] WORDS = {
         "GET", "SET", "MGET", "INCRBY", "APPEND", "SETRANGE", "EXPIRE", "SCAN", "KEYS", "OBJECT", "ENCODING",

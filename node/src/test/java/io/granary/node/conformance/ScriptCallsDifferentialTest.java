@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Random scripts that call commands return the same replies on a node and on redis-server, and the data is equal afterwards. */
 @Tag("system")
+@Tag("seeded")
 class ScriptCallsDifferentialTest {
 
     private static final int SEEDS = Integer.getInteger("granary.seeds", 40);

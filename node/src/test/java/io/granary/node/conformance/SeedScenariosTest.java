@@ -52,15 +52,20 @@ class SeedScenariosTest {
 
     @Test
     void a01SetThatExpires() {
-        assertThat(client.ask("SET", "k", "v", "PX", "1000")).isEqualTo("OK");
-        assertThat(client.ask("GET", "k")).isEqualTo("\"v\"");
+        // time stands still in a transaction
+        client.ask("MULTI");
+        client.ask("SET", "k", "v", "PX", "100");
+        client.ask("GET", "k");
+        assertThat(client.ask("EXEC")).isEqualTo("1) OK\n2) \"v\"");
         await().until(() -> client.ask("GET", "k").equals("(nil)"));
     }
 
     @Test
     void a02TimeToLive() {
+        client.ask("MULTI");
         client.ask("SET", "k", "v", "PX", "5000");
-        assertThat(client.ask("TTL", "k")).isIn("(integer) 4", "(integer) 5");
+        client.ask("TTL", "k");
+        assertThat(client.ask("EXEC")).isEqualTo("1) OK\n2) (integer) 5");
         client.ask("SET", "forever", "v");
         assertThat(client.ask("TTL", "missing")).isEqualTo("(integer) -2");
         assertThat(client.ask("TTL", "forever")).isEqualTo("(integer) -1");

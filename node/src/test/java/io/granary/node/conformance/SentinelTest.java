@@ -90,7 +90,7 @@ class SentinelTest {
         await().atMost(PATIENCE).ignoreExceptions().until(() -> ports.stream().allMatch(SentinelTest::knowsAll));
         try (Wire client = Wire.to(primary)) {
             client.ask("SET", "key", "value");
-            assertThat(client.ask("WAIT", "1", "10000")).isEqualTo("(integer) 1");
+            assertThat(client.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
         }
         nodes.remove(primary);
         primary.close();

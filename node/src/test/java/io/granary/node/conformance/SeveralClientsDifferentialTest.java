@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Several clients send random requests and transactions. A node and redis-server return the same replies. */
 @Tag("system")
+@Tag("seeded")
 class SeveralClientsDifferentialTest {
 
     private static final int SEEDS = Integer.getInteger("granary.seeds", 60);

@@ -31,7 +31,7 @@ final class SourceAddressTest {
         try (TestNode target = TestNode.start(); Connection there = target.connect();
                 TestNode source = TestNode.start("--bind-source-addr", SOURCE); Connection here = source.connect()) {
             here.ask("SET", "key", "value");
-            assertThat(here.ask("MIGRATE", "127.0.0.1", Integer.toString(target.port()), "key", "0", "5000").text())
+            assertThat(here.ask("MIGRATE", "127.0.0.1", Integer.toString(target.port()), "key", "0", "30000").text())
                     .isEqualTo("OK");
             assertThat(there.ask("CLIENT", "LIST").text()).contains(" addr=" + SOURCE + ":");
         }

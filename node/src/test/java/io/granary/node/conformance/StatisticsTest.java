@@ -8,6 +8,7 @@ import io.granary.slots.transcript.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -224,12 +225,15 @@ class StatisticsTest {
         InfoText info = InfoText.of(client, "commandstats", "latencystats");
         String debug = info.fields().containsKey("cmdstat_debug") ? "debug" : "debug|sleep";
         double micros = Double.parseDouble(info.parts("cmdstat_" + debug).get("usec"));
+        // Redis records at most a second
+        double leastMicros = Math.min(micros, 1_000_000);
         assertThat(info.parts("latency_percentiles_usec_" + debug)).hasSize(3).allSatisfy((percentile, duration) ->
-                assertThat(Double.parseDouble(duration)).as(percentile).isBetween(micros, micros * 1.01 + 1));
+                assertThat(Double.parseDouble(duration)).as(percentile).isBetween(leastMicros, micros * 1.01 + 1));
         client.resp3(true);
         var histogram = (Frame.MapFrame) ((Frame.MapFrame) client.ask("LATENCY", "HISTOGRAM", "debug")).get(debug);
         var buckets = ((Frame.MapFrame) histogram.get("histogram_usec")).pairs();
         assertThat(buckets).hasSize(1);
-        assertThat(buckets.getFirst().key().text()).isIn("33816", "67633", "135266", "270532");
+        assertThat(Long.parseLong(buckets.getFirst().key().text())).isBetween((long) leastMicros, (long) (2.02 * micros))
+                .isIn(LongStream.range(0, 10).mapToObj(doublings -> (33_816_575L << doublings) / 1000).toList());
     }
 }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.gossip.NodeFlag;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -42,20 +43,20 @@ class ClusterPlanTest {
 
     @Test
     void aPausedNodeIsSilentAndItsReplicaTakesOver() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "1000")) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             EmbeddedNode primary = cluster.node(0);
             EmbeddedNode replica = cluster.node(3);
 
-            primary.pause();
-
-            try (Socket client = new Socket(EmbeddedCluster.HOST, primary.port())) {
+            try (var _ = new ShortNodeTimeout(cluster); Socket client = new Socket()) {
+                primary.pause();
+                client.connect(new InetSocketAddress(EmbeddedCluster.HOST, primary.port()));
                 client.setSoTimeout(200);
                 client.getOutputStream().write("PING\r\n".getBytes(StandardCharsets.US_ASCII));
                 assertThatThrownBy(() -> client.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
 
                 await().until(() -> replica.view().myself().isPrimary());
                 primary.resume();
-                client.setSoTimeout(10_000);
+                client.setSoTimeout(30_000);
                 assertThat(client.getInputStream().readNBytes(7)).asString().isEqualTo("+PONG\r\n");
             }
             await().until(() -> primary.view().myself().is(NodeFlag.REPLICA));

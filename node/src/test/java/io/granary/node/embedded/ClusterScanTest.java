@@ -29,7 +29,7 @@ final class ClusterScanTest {
 
     @BeforeAll
     void start() throws IOException {
-        cluster = EmbeddedCluster.start(2, "--cluster-node-timeout", "3000");
+        cluster = EmbeddedCluster.start(2);
         try (Connection first = Connection.to(cluster.node(0).port()); Connection second = Connection.to(cluster.node(1).port())) {
             for (int i = 0; i < KEYS; i++) {
                 assertThat(first.ask("SET", TAG + i, "value").text()).isEqualTo("OK");
@@ -151,7 +151,7 @@ final class ClusterScanTest {
                 await().until(() -> from.ask("CLUSTER", "SETSLOT", "0", "MIGRATING", target.id().hex()).text(), "OK"::equals);
                 for (int i = 0; i < KEYS; i++) {
                     String port = Integer.toString(target.port());
-                    assertThat(from.ask("MIGRATE", EmbeddedCluster.HOST, port, TAG + i, "0", "5000").text()).isEqualTo("OK");
+                    assertThat(from.ask("MIGRATE", EmbeddedCluster.HOST, port, TAG + i, "0", "30000").text()).isEqualTo("OK");
                 }
                 assertThat(to.ask("CLUSTER", "SETSLOT", "0", "NODE", target.id().hex()).text()).isEqualTo("OK");
                 assertThat(from.ask("CLUSTER", "SETSLOT", "0", "NODE", target.id().hex()).text()).isEqualTo("OK");

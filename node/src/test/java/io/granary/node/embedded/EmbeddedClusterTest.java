@@ -6,13 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
+import io.granary.node.conformance.JedisClients;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
-import redis.clients.jedis.HostAndPort;
-import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /** Three real nodes in this JVM with a real client. */
@@ -20,14 +19,11 @@ final class EmbeddedClusterTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    private static RedisClusterClient client(EmbeddedCluster cluster) {
-        return RedisClusterClient.create(Set.of(new HostAndPort(EmbeddedCluster.HOST, cluster.node(0).port())));
-    }
-
     @Test
     void aClientFindsEveryKeyOnItsNode() {
         Path directory;
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(3); RedisClusterClient client = client(cluster)) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(3);
+                RedisClusterClient client = JedisClients.ofCluster(cluster.node(0).port())) {
             directory = cluster.directory();
             for (int i = 0; i < 1000; i++) {
                 client.set("key:" + i, "value:" + i);
@@ -37,7 +33,7 @@ final class EmbeddedClusterTest {
             }
             long all = 0;
             for (EmbeddedNode node : cluster.nodes()) {
-                try (Jedis direct = new Jedis(EmbeddedCluster.HOST, node.port())) {
+                try (Jedis direct = JedisClients.connection(node.port())) {
                     assertThat(direct.dbSize()).isPositive();
                     all += direct.dbSize();
                 }
@@ -49,13 +45,14 @@ final class EmbeddedClusterTest {
 
     @Test
     void aNodeThatDiesFailsAndIsTakenBack() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-node-timeout", "1000")) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(3)) {
             EmbeddedNode third = cluster.node(2);
             NodeId id = third.id();
-            third.stop();
-            await().atMost(PATIENCE).until(() -> cluster.node(0).view().node(id).is(NodeFlag.FAIL)
-                    && cluster.node(1).view().node(id).is(NodeFlag.FAIL));
-            try (Jedis direct = new Jedis(EmbeddedCluster.HOST, cluster.node(0).port())) {
+            try (var _ = new ShortNodeTimeout(cluster)) {
+                third.stop();
+                await().until(() -> cluster.node(0).view().node(id).is(NodeFlag.FAIL) && cluster.node(1).view().node(id).is(NodeFlag.FAIL));
+            }
+            try (Jedis direct = JedisClients.connection(cluster.node(0).port())) {
                 assertThatThrownBy(() -> direct.get("key")).isInstanceOf(JedisDataException.class)
                         .hasMessageContaining("CLUSTERDOWN The cluster is down");
             }
@@ -67,8 +64,7 @@ final class EmbeddedClusterTest {
 
     @Test
     void theFirstWriteAfterARestGetsItsLease() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(3); Jedis first = new Jedis(EmbeddedCluster.HOST,
-                cluster.node(0).port())) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(3); Jedis first = JedisClients.connection(cluster.node(0).port())) {
             await().atMost(PATIENCE).untilAsserted(() -> assertThat(first.info("lease"))
                     .contains("write_lease_held:1\r", "write_lease_remaining_ms:0\r"));
             assertThat(first.get("{06S}")).isNull();
@@ -79,15 +75,14 @@ final class EmbeddedClusterTest {
 
     @Test
     void clientsAreSentToAPortThatHasChanged() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(3); Jedis first = new Jedis(EmbeddedCluster.HOST,
-                cluster.node(0).port())) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(3); Jedis first = JedisClients.connection(cluster.node(0).port())) {
             NodeId id = cluster.node(0).id();
             int busPort = cluster.node(0).view().myself().busPort();
             int port = NodePorts.next();
             assertThat(first.configSet("port", Integer.toString(port))).isEqualTo("OK");
             await().atMost(PATIENCE).until(() -> cluster.node(1).view().node(id).port() == port);
             assertThat(cluster.node(1).view().node(id).busPort()).isEqualTo(busPort);
-            try (Jedis second = new Jedis(EmbeddedCluster.HOST, cluster.node(1).port())) {
+            try (Jedis second = JedisClients.connection(cluster.node(1).port())) {
                 assertThatThrownBy(() -> second.get("{06S}")).hasMessage("MOVED 0 127.0.0.1:" + port);
             }
         }
@@ -96,7 +91,7 @@ final class EmbeddedClusterTest {
     @Test
     void nodesThatWereNotFormedServeNothing() {
         try (EmbeddedCluster cluster = EmbeddedCluster.unformed(1);
-                Jedis direct = new Jedis(EmbeddedCluster.HOST, cluster.node(0).port())) {
+                Jedis direct = JedisClients.connection(cluster.node(0).port())) {
             assertThatThrownBy(() -> direct.get("key")).hasMessage("CLUSTERDOWN Hash slot not served");
             assertThat(cluster.node(0).address()).isEqualTo("127.0.0.1:" + cluster.node(0).port());
         }

@@ -34,7 +34,7 @@ final class LostSourceTest {
     /** All clients of a node share one event loop, so a script can keep it busy. */
     @BeforeAll
     void start() throws IOException {
-        cluster = EmbeddedCluster.start(3, "--cluster-node-timeout", "15000", "--io-threads", "1");
+        cluster = EmbeddedCluster.start(3, "--io-threads", "1");
         source = Connection.to(cluster.node(0).port());
         target = Connection.to(cluster.node(1).port());
     }

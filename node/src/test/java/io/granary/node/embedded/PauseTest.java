@@ -1,5 +1,6 @@
 package io.granary.node.embedded;
 
+import io.granary.node.conformance.JedisClients;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,7 +33,7 @@ class PauseTest {
     }
 
     private static void ask(int port, AtomicInteger answered) {
-        try (Jedis client = new Jedis("127.0.0.1", port, 30_000)) {
+        try (Jedis client = JedisClients.connection(port)) {
             while (true) {
                 client.sendCommand(Protocol.Command.CLUSTER, "SAVECONFIG");
                 answered.incrementAndGet();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.SlotBitmap;
+import io.granary.node.conformance.JedisClients;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ final class ReleasedProgramTest {
             assertThat(slots).hasToString("0-16383");
             assertThat(view.nodes()).hasSize(2).extracting(each -> each.id().hex())
                     .containsExactlyInAnyOrder(id.hex(), replica.id().hex());
-            try (Jedis client = new Jedis("127.0.0.1", port)) {
+            try (Jedis client = JedisClients.connection(port)) {
                 assertThat(client.set("key", "value")).isEqualTo("OK");
                 assertThat(client.configGet("maxmemory")).containsEntry("maxmemory", "104857600");
             }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeView;
+import io.granary.node.conformance.JedisClients;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -27,11 +28,11 @@ final class ReplicaInClusterTest {
     @BeforeEach
     void start() {
         cluster = EmbeddedCluster.startWithReplicas(3, 1, "--repl-diskless-sync-delay", "0");
-        primary = new Jedis(EmbeddedCluster.HOST, cluster.node(0).port(), 30_000);
-        replica = new Jedis(EmbeddedCluster.HOST, cluster.node(3).port(), 30_000);
+        primary = JedisClients.connection(cluster.node(0).port());
+        replica = JedisClients.connection(cluster.node(3).port());
         // slot 0
         primary.set("{06S}", "value");
-        assertThat(primary.waitReplicas(1, 10_000)).isEqualTo(1);
+        assertThat(primary.waitReplicas(1, 30_000)).isEqualTo(1);
     }
 
     @AfterEach
@@ -104,8 +105,9 @@ final class ReplicaInClusterTest {
         lost.stop();
         Files.delete(cluster.directory().resolve(lost.port() + "/nodes.conf"));
         lost.start();
-        try (Jedis blank = new Jedis(EmbeddedCluster.HOST, lost.port())) {
-            await().until(() -> blank.info("commandstats").contains("cmdstat_cluster|myid:calls=2"));
+        try (Jedis blank = JedisClients.connection(lost.port())) {
+            // the replica has asked at least twice
+            await().untilAsserted(() -> assertThat(blank.info("commandstats")).containsPattern("cluster\\|myid:calls=(?!1,)"));
             assertThat(blank.info("stats")).contains("sync_full:0");
         }
         assertThat(replica.dbSize()).isEqualTo(1);

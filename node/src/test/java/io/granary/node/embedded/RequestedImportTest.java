@@ -35,7 +35,7 @@ final class RequestedImportTest {
 
     @BeforeAll
     void start() throws IOException {
-        cluster = EmbeddedCluster.start(2, "--cluster-node-timeout", "3000");
+        cluster = EmbeddedCluster.start(2);
         source = Connection.to(cluster.node(0).port());
         target = Connection.to(cluster.node(1).port());
     }
@@ -152,7 +152,7 @@ final class RequestedImportTest {
     @Test
     void aNodeStopsWhileTheSourceHasNotBegunItsImport() throws IOException {
         SlotTags tags = new SlotTags();
-        try (EmbeddedCluster three = EmbeddedCluster.start(3, "--cluster-node-timeout", "3000");
+        try (EmbeddedCluster three = EmbeddedCluster.start(3);
                 Connection from = Connection.to(three.node(0).port()); Connection to = Connection.to(three.node(1).port())) {
             from.ask("CONFIG", "SET", "rdb-key-save-delay", "60000000");
             for (int i = 0; i < 4; i++) {

@@ -24,7 +24,7 @@ final class SafeShutdownTest {
 
     @Test
     void aPrimaryIsNeededUntilAReplicaHasTakenOver() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "3000")) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             EmbeddedNode primary = cluster.node(0);
             EmbeddedNode replica = cluster.node(3);
             assertThat(primary.concludes("safe nosave")).isFalse();
@@ -53,7 +53,7 @@ final class SafeShutdownTest {
 
     @Test
     void theZoneWithTheFewestPrimariesGetsTheNextOne() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(2, 2, "--cluster-node-timeout", "3000")) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(2, 2)) {
             EmbeddedNode primary = cluster.node(0);
             List<EmbeddedNode> replicas = cluster.nodes().stream().filter(node -> primary.id().equals(node.view().myself().primary())).toList();
             move(cluster.node(1), "crowded");
@@ -78,7 +78,7 @@ final class SafeShutdownTest {
     /** A pause for the shutdown may follow the one for the failover at once. */
     @Test
     void aClientThatIsPausedLearnsOfTheNewPrimary() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "3000");
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1);
                 Connection operator = Connection.to(cluster.node(0).port());
                 Connection replica = Connection.to(cluster.node(3).port());
                 Connection client = Connection.to(cluster.node(0).port())) {

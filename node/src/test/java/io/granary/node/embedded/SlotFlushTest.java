@@ -28,7 +28,7 @@ final class SlotFlushTest {
 
     @BeforeAll
     void start() {
-        cluster = EmbeddedCluster.startWithReplicas(2, 1, "--cluster-node-timeout", "3000");
+        cluster = EmbeddedCluster.startWithReplicas(2, 1);
     }
 
     @AfterAll
@@ -58,7 +58,7 @@ final class SlotFlushTest {
             assertThat(stranger.ask("CLUSTER", "FLUSHSLOT", "0").text()).startsWith("MOVED 0 ");
             assertThat(primary.ask("CLUSTER", "FLUSHSLOT", "0", "SYNC").text()).isEqualTo("OK");
             assertThat(count(primary)).isEqualTo("0");
-            assertThat(primary.ask("WAIT", "1", "10000").text()).isEqualTo("1");
+            assertThat(primary.ask("WAIT", "1", "0").text()).isEqualTo("1");
             assertThat(count(replica)).isEqualTo("0");
             assertThat(replica.ask("CLUSTER", "COUNTKEYSINSLOT", other).text()).isEqualTo("1");
         }

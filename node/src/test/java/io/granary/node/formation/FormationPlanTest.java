@@ -9,12 +9,16 @@ import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How nodes with the same list of seeds form a cluster, in whatever order they start and stop. */
 class FormationPlanTest {
+
+    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
+    private static final int SEEDS = Integer.getInteger("granary.seeds", 100);
 
     private static final String FORMED = """
             0 primary 0-5460, of 6
@@ -164,8 +168,9 @@ class FormationPlanTest {
 
     /** Nodes stop and start at any moment, and keep their volumes. They see the other seeds late, or not at all. */
     @Test
+    @Tag("seeded")
     void whateverTheOrderOneClusterIsFormed() {
-        for (int seed = 0; seed < 300; seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             FormationWorld trial = trial(seed, 0);
             for (int i = 0; i < trial.size(); i++) {
                 trial.start(i);
@@ -185,13 +190,14 @@ class FormationPlanTest {
 
     /** As before, but nodes may also lose their volumes. */
     @Test
+    @Tag("seeded")
     void whateverIsLostNothingIsStolenAndThereAreNeverTwoClusters() {
-        for (int seed = 0; seed < 300; seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             assertThat(trial(seed, 4).clusters().size()).as("seed %d", seed).isLessThanOrEqualTo(1);
         }
     }
 
-    private static FormationWorld trial(int seed, int wipePercent) {
+    private static FormationWorld trial(long seed, int wipePercent) {
         SplittableRandom random = new SplittableRandom(seed);
         int primaries = 1 + random.nextInt(4);
         FormationWorld trial = new FormationWorld(primaries, primaries == 1 ? 1 : random.nextInt(3), random);

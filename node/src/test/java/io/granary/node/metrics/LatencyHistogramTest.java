@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import java.util.Arrays;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,8 +27,9 @@ class LatencyHistogramTest {
 
     @ParameterizedTest
     @ValueSource(doubles = {0.1, 25, 50, 90, 99, 99.9, 100})
+    @Tag("seeded")
     void aPercentileIsExactToOnePercent(double percentile) {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("granary.seed", 1);
         Random random = new Random(seed);
         long[] durations = new long[10_000];
         for (int i = 0; i < durations.length; i++) {

@@ -407,7 +407,7 @@ class BadPrimariesTest {
                     dialogue.say("\n\n" + FULL + "\n$EOF:" + MARK + "\r\n").say(RDB).say(MARK);
                     answers.append(dialogue.acknowledged()).append(' ');
                     dialogue.say(asked);
-                    answers.append(dialogue.acknowledged()).append(' ');
+            answers.append(dialogue.acknowledgedAfter(100)).append(' ');
                     dialogue.listen();
                 })) {
             node.follow(primary.port());
@@ -426,7 +426,7 @@ class BadPrimariesTest {
                     dialogue.say(FULL + "$EOF:" + MARK + "\r\n").say(RDB).say(MARK);
                     dialogue.acknowledged();
                     dialogue.say(asked);
-                    answers.append(dialogue.acknowledged());
+            answers.append(dialogue.acknowledgedAfter(100));
                     dialogue.listen();
                 })) {
             node.follow(primary.port());

@@ -77,9 +77,10 @@ class LeadingTest {
 
     @ParameterizedTest
     @EitherServer({"REDIS, no, yes", "REDIS, yes, no", "GRANARY, yes, yes"})
+    @Tag("seeded")
     void aReplicaThatAttachesUnderLoadAndLosesItsLinkHasTheSameData(Kind kind, String clustered, String diskless)
             throws InterruptedException, ExecutionException {
-        long seed = new Random().nextLong();
+        long seed = Long.getLong("granary.seed", 1);
         try (Peer primary = Peer.start(Kind.GRANARY, "--cluster-enabled", clustered, "--repl-diskless-sync", diskless,
                         "--repl-backlog-size", "64mb");
                 CutCable cable = new CutCable(primary.port());
@@ -111,8 +112,9 @@ class LeadingTest {
     @ParameterizedTest
     @CsvSource({"yes", "no"})
     @Tag("soak")
+    @Tag("seeded")
     void severalReplicasThatAttachUnderLoadAreAllAlike(String diskless) throws InterruptedException, ExecutionException {
-        long seed = new Random().nextLong();
+        long seed = Long.getLong("granary.seed", 1);
         try (Peer primary = Peer.start(Kind.GRANARY, "--repl-diskless-sync", diskless);
                 Peer one = Peer.start(Kind.REDIS);
                 Peer two = Peer.start(Kind.REDIS);

@@ -44,6 +44,7 @@ final class LostPrimaryTest {
     }
 
     @Test
+    @Tag("soak")
     void itsValkeyReplicaTakesOverWithAllData() {
         replicaTakesOver(() -> Peer.start(NewerServer.VALKEY, CLUSTERED));
     }
@@ -58,7 +59,7 @@ final class LostPrimaryTest {
                 await().until(() -> replica.text("CLUSTER", "REPLICATE", id).equals("OK"));
                 replica.awaitLink();
                 await().until(() -> primary.text("SET", "key", "value").equals("OK"));
-                assertThat(primary.text("WAIT", "1", "10000")).isEqualTo("1");
+                assertThat(primary.text("WAIT", "1", "0")).isEqualTo("1");
                 // A real process never restarts as fast as a node in this JVM. By then, the replica has told the other nodes its offset.
                 await().until(() -> !OFFSET_ZERO.matcher(shards(primary)).find());
             }

@@ -149,6 +149,7 @@ class NewerServersTest {
     /** Also changes by chance or by the time are the same on a replica. */
     @ParameterizedTest
     @EitherServer({"REDIS, true", "VALKEY, true", "VALKEY, false"})
+    @Tag("seeded")
     void randomChangesReachAReplica(NewerServer program, boolean granaryFollows) {
         try (Peer other = Peer.start(program); Peer granary = Peer.start(Kind.GRANARY)) {
             Peer primary = granaryFollows ? other : granary;

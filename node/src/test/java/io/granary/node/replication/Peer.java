@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.TestNode;
+import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.NewerServer;
@@ -34,6 +35,11 @@ final class Peer implements AutoCloseable {
     /** Starts a newer server like {@link #start}. */
     static Peer start(NewerServer program, String... directives) {
         return new Peer(LiveServer.start(program, quiet(directives)));
+    }
+
+    /** Starts a node like {@link #start}, with a clock that the test controls. */
+    static Peer startAt(Clock clock, String... directives) {
+        return new Peer(TestNode.startAt(clock, quiet(directives)));
     }
 
     private static String[] quiet(String... directives) {

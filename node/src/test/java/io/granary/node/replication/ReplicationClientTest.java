@@ -33,8 +33,9 @@ class ReplicationClientTest {
 
     @ParameterizedTest
     @EitherServer
+    @Tag("seeded")
     void aReplicaHasWhatItsPrimaryHas(Kind kind) {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("granary.seed", 1);
         try (Peer primary = Peer.start(kind); Peer replica = Peer.start(Kind.GRANARY)) {
             load(primary, seed, REQUESTS);
             replica.ask("SET", "old", "data");

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ReplicationLogTest {
@@ -223,8 +224,9 @@ class ReplicationLogTest {
     }
 
     @Test
+    @Tag("seeded")
     void readersAtRandomPlacesReadTheSameBytes() {
-        long seed = new Random().nextLong();
+        long seed = Long.getLong("granary.seed", 1);
         Random random = new Random(seed);
         log.activate(FIRST);
         LogReader all = log.reader(0);

@@ -133,6 +133,15 @@ final class ScriptedPrimary implements AutoCloseable {
             }
         }
 
+        /** Waits for an acknowledgement of another offset. A replica repeats its last one every second. */
+        long acknowledgedAfter(long last) throws IOException {
+            long offset = acknowledged();
+            while (offset == last) {
+                offset = acknowledged();
+            }
+            return offset;
+        }
+
         /** Reads and ignores all data until the replica closes the connection. */
         void listen() throws IOException {
             in.skip(Long.MAX_VALUE);

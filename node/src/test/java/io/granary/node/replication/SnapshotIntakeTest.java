@@ -16,6 +16,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -174,6 +175,7 @@ class SnapshotIntakeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"disabled", "on-empty-db"})
+    @Tag("system")
     void byFileTheOldDataAreServedUntilTheNewAreWholeAndThenMakeRoom(String load) {
         try (Peer node = withOldDataAndNotice("--repl-diskless-load", load, "--key-load-delay", SLOWLY);
                 HaltingPrimary primary = new HaltingPrimary(RDB)) {

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The data of a replica is the same however the stream is divided into packets, and wherever the connection breaks. */
@@ -77,8 +78,9 @@ class StreamInPiecesTest {
     }
 
     @Test
+    @Tag("seeded")
     void theSameDataComeOfIt() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("granary.seed", 1);
         Random random = new Random(seed);
         byte[] stream;
         try (Peer source = Peer.start(Kind.GRANARY)) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.EitherServer;
+import io.granary.node.conformance.LateClock;
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.Patience;
 import org.junit.jupiter.api.Test;
@@ -89,8 +90,12 @@ class WritableReplicaTest {
     /** The primary has a key with the same name, but no client of the replica has set the expiry of that key. */
     @Test
     void allAreForgottenWhenThePrimarysDataComeAsAWhole() {
-        try (Peer primary = Peer.start(Kind.GRANARY); Peer replica = writable(Kind.GRANARY, primary)) {
-            String soon = Long.toString(System.currentTimeMillis() + 3000);
+        LateClock clock = new LateClock();
+        try (Peer primary = Peer.start(Kind.GRANARY);
+                Peer replica = Peer.startAt(clock, "--replica-read-only", "no", "--repl-timeout", "3600")) {
+            replica.follow(primary.port());
+            replica.awaitLink();
+            String soon = Long.toString(clock.unixMs() + 600_000);
             replica.ask("SET", "same", "mine", "PXAT", soon);
             assertThat(replica.info("stats")).containsEntry("slave_expires_tracked_keys", "1");
             replica.lead();
@@ -99,7 +104,8 @@ class WritableReplicaTest {
             replica.follow(primary.port());
             replica.awaitSame(primary);
             assertThat(replica.info("stats")).containsEntry("slave_expires_tracked_keys", "0");
-            await().until(() -> replica.text("EXISTS", "same").equals("0"));
+            clock.advance(600_001);
+            assertThat(replica.text("EXISTS", "same")).isEqualTo("0");
             replica.ask("SET", "own", "x", "PX", "1");
             awaitNoneTracked(replica);
             assertThat(keys(replica)).isEqualTo("keys=1 keys=0");

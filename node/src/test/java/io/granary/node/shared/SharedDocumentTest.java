@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -66,8 +67,9 @@ class SharedDocumentTest {
     }
 
     @Test
+    @Tag("seeded")
     void theOrderOfMergesDoesNotMatter() throws MalformedDocumentException {
-        long seed = new Random().nextLong();
+        long seed = Long.getLong("granary.seed", 1);
         Random random = new Random(seed);
         for (int round = 0; round < 200; round++) {
             List<SharedDocument> documents = new ArrayList<>();

@@ -3,6 +3,7 @@ package io.granary.node.shared;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.JedisClients;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.slots.Slot;
@@ -27,7 +28,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
 class SharedMembersTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final String[] SHARED = {"--cluster-shared", "users functions settings", "--cluster-node-timeout", "2000"};
+    private static final String[] SHARED = {"--cluster-shared", "users functions settings"};
     private static final String LIBRARY = "#!lua name=lib\nredis.register_function('hello', function() return 'hi' end)";
 
     private static <T> T on(EmbeddedNode node, Function<Jedis, T> action) {
@@ -35,7 +36,7 @@ class SharedMembersTest {
     }
 
     private static <T> T on(EmbeddedNode node, String password, Function<Jedis, T> action) {
-        try (Jedis client = new Jedis("127.0.0.1", node.port(), 10_000)) {
+        try (Jedis client = JedisClients.connection(node.port())) {
             if (password != null) {
                 client.auth(password);
             }
@@ -152,7 +153,7 @@ class SharedMembersTest {
 
     @Test
     void nothingIsOverwrittenWhenTheDirectiveIsTurnedOn() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--cluster-node-timeout", "2000")) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2)) {
             EmbeddedNode one = cluster.node(0);
             EmbeddedNode other = cluster.node(1);
             on(one, client -> client.aclSetUser("alice", "on", ">one"));

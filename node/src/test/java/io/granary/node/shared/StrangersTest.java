@@ -3,6 +3,7 @@ package io.granary.node.shared;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.JedisClients;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import java.io.IOException;
@@ -22,7 +23,7 @@ class StrangersTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String PASSWORD = "correct-horse";
-    private static final String[] SHARED = {"--cluster-shared", "users functions settings", "--cluster-node-timeout", "2000"};
+    private static final String[] SHARED = {"--cluster-shared", "users functions settings"};
     /** So many requests of two members include one that was sent after the latest change. */
     private static final int ENOUGH_REQUESTS = 4;
 
@@ -31,7 +32,7 @@ class StrangersTest {
     }
 
     private static <T> T on(EmbeddedNode node, String password, Function<Jedis, T> action) {
-        try (Jedis client = new Jedis("127.0.0.1", node.port(), 10_000)) {
+        try (Jedis client = JedisClients.connection(node.port())) {
             if (!password.isEmpty()) {
                 client.auth(password);
             }

@@ -47,6 +47,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The data that the source of a slot move writes, decoded as on the target. */
@@ -159,8 +160,9 @@ class SlotExportQueueTest {
 
     /** A record may end anywhere in a request and in a block. */
     @Test
+    @Tag("seeded")
     void recordsAroundTheLimitsOfRequestsAndBlocksArriveWhole() throws StreamException {
-        long seed = new Random().nextLong();
+        long seed = Long.getLong("granary.seed", 1);
         Random random = new Random(seed);
         int[] limits = {0, 100, 9_900, 16 * 1024, 32 * 1024, RequestBlocks.BLOCK_BYTES};
         for (int i = 0; i < 2000; i++) {

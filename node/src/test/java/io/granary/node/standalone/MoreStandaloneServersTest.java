@@ -7,6 +7,7 @@ import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.embedded.ShortNodeTimeout;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +32,7 @@ class MoreStandaloneServersTest {
 
     @BeforeAll
     void start() {
-        cluster = EmbeddedCluster.startWithReplicas(3, 1, "--appendonly", "yes", "--cluster-node-timeout", "3000");
+        cluster = EmbeddedCluster.startWithReplicas(3, 1, "--appendonly", "yes");
         ports = StandalonePorts.openAll(cluster.node(0), 2);
         assertThat(cluster.node(0).view().owner(HOME_OF_SECOND).id()).isEqualTo(cluster.node(1).id());
     }
@@ -144,10 +145,12 @@ class MoreStandaloneServersTest {
             await().atMost(PATIENCE).until(() -> operator.ask("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
             second.ask("SELECT", "3");
             second.ask("SET", "late", "1");
-            assertThat(second.ask("WAIT", "1", "5000")).isEqualTo("(integer) 1");
+            assertThat(second.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
         }
-        owner.stop();
-        requireFilled(ports.get(1));
+        try (var _ = new ShortNodeTimeout(cluster)) {
+            owner.stop();
+            requireFilled(ports.get(1));
+        }
         owner.start();
         cluster.awaitOk();
         requireFilled(StandalonePorts.openAll(owner, 2).getLast());

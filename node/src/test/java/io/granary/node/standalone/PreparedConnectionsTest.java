@@ -43,13 +43,14 @@ class PreparedConnectionsTest {
     @Timeout(60)
     void theEventLoopHasTimeForOtherWork() throws IOException {
         try (TestNode owner = TestNode.start("--cluster-enabled", "yes");
-                TestNode entrance = TestNode.startBehind(this::opening, "--cluster-enabled", "yes", "--cluster-node-timeout", "1000");
+                TestNode entrance = TestNode.startBehind(this::opening, "--cluster-enabled", "yes");
                 Wire toOwner = Wire.to(owner.port()); Wire toEntrance = Wire.to(entrance.port())) {
             assertThat(toOwner.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383")).isEqualTo("OK");
             assertThat(toOwner.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(entrance.port()))).isEqualTo("OK");
             await().atMost(PATIENCE).until(() -> toEntrance.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
 
             refuses.set(true);
+            assertThat(toEntrance.ask("CONFIG", "SET", "cluster-node-timeout", "1000")).isEqualTo("OK");
             int port = NodePorts.next();
             assertThat(toEntrance.ask("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
             try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
@@ -57,6 +58,7 @@ class PreparedConnectionsTest {
                 assertThat(client.getInputStream().read()).as("the end of the connection").isEqualTo(-1);
             }
             refuses.set(false);
+            assertThat(toEntrance.ask("CONFIG", "SET", "cluster-node-timeout", "15000")).isEqualTo("OK");
             try (Wire client = Wire.to(port)) {
                 assertThat(client.ask("SET", "key", "value")).isEqualTo("OK");
             }

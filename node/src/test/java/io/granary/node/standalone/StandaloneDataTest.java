@@ -7,6 +7,7 @@ import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.embedded.ShortNodeTimeout;
 import io.granary.slots.tier.Programs;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.SampleValues;
@@ -145,16 +146,19 @@ class StandaloneDataTest {
     @Test
     @Tag("system")
     void aReplicaHasThemAfterAFailover() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "2000")) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             int port = StandalonePorts.open(cluster.node(1));
             fill(port, cluster.node(0).port());
             try (Wire client = Wire.to(port)) {
                 assertThat(client.ask("SET", "last", "1")).isEqualTo("OK");
-                assertThat(client.ask("WAIT", "1", "5000")).isEqualTo("(integer) 1");
+                assertThat(client.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
                 assertThat(client.ask("DEL", "last")).isEqualTo("(integer) 1");
-                assertThat(client.ask("WAIT", "1", "5000")).isEqualTo("(integer) 1");
-                cluster.node(0).stop();
-                assertThat(client.rest()).isEmpty();
+                assertThat(client.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
+                try (var _ = new ShortNodeTimeout(cluster)) {
+                    cluster.node(0).stop();
+                    assertThat(client.rest()).isEmpty();
+                    await().until(() -> cluster.node(3).view().isMine(0));
+                }
             }
             // a client that has waited for a new owner longer than the node timeout loses its connection
             await().atMost(PATIENCE).ignoreExceptionsInstanceOf(UncheckedIOException.class).untilAsserted(() -> requireAll(port));

@@ -15,6 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -217,6 +218,7 @@ class StandalonePortTest {
     }
 
     @Test
+    @Tag("system")
     void aClientWithoutRepliesDoesNotWaitForSubscribers() {
         try (Wire newClient = Wire.to(elsewhere); Wire publisher = Wire.to(atOwner)) {
             newClient.ask("PING");

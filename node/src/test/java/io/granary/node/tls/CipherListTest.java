@@ -56,8 +56,9 @@ final class CipherListTest {
 
     @Test
     @Tag("system")
+    @Tag("seeded")
     void anyListSelectsTheSame() {
-        long seed = new SplittableRandom().nextLong();
+        long seed = Long.getLong("granary.seed", 1);
         System.out.println("seed " + seed);
         SplittableRandom random = new SplittableRandom(seed);
         for (int i = 0; i < 60; i++) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.JedisClients;
 import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.NodePorts;
@@ -41,7 +42,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.RedisClient;
@@ -98,7 +98,7 @@ final class TlsClientsTest {
             options.keystore(certificates.keyStore().toFile(), TestCertificates.password());
         }
         return RedisClient.builder().hostAndPort(new HostAndPort("127.0.0.1", tlsPort))
-                .clientConfig(DefaultJedisClientConfig.builder().timeoutMillis(30_000).sslOptions(options.build()).build()).build();
+                .clientConfig(JedisClients.config().sslOptions(options.build()).build()).build();
     }
 
     // ---- with and without a certificate ----

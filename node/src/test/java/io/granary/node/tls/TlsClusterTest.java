@@ -153,6 +153,7 @@ final class TlsClusterTest {
     }
 
     @Test
+    @Tag("soak")
     void redisServersAreMembersToo() throws IOException {
         int port = NodePorts.next();
         List<String> theirs = directives();

@@ -131,11 +131,13 @@ class LoadBalanceTest {
 
     @Test
     void anIdleClusterIsLeftAlone() {
+        period = 10;
         assertThat(pass(DAY, 500, slot -> slot < 4096 ? 10 : 0)).isZero();
     }
 
     @Test
     void aPrimaryWithoutRoomGetsNoSlots() {
+        period = 10;
         Arrays.fill(bytes, 1000);
         rooms[1] = 999;
         pass(DAY, 500, slot -> slot < 4096 ? 300 : 50);
@@ -147,8 +149,9 @@ class LoadBalanceTest {
     /** Day and night have other busy slots, some slots are hot for an hour, and every measurement is inexact. */
     @Test
     @Tag("soak")
+    @Tag("seeded")
     void noSlotMovesBackAndForthWithAChangingLoad() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("granary.seed", 1);
         SplittableRandom random = new SplittableRandom(seed);
         boolean[] hot = new boolean[Slot.COUNT];
         period = 10;

@@ -331,7 +331,7 @@ class ClusterSearchTest {
         String target = clients[to].ask("CLUSTER", "MYID").text();
         assertThat(clients[to].ask("CLUSTER", "SETSLOT", slot, "IMPORTING", source).text()).isEqualTo("OK");
         assertThat(clients[from].ask("CLUSTER", "SETSLOT", slot, "MIGRATING", target).text()).isEqualTo("OK");
-        assertThat(clients[from].ask("MIGRATE", "127.0.0.1", "" + cluster.node(to).port(), "book:1", "0", "5000").text()).isEqualTo("OK");
+        assertThat(clients[from].ask("MIGRATE", "127.0.0.1", "" + cluster.node(to).port(), "book:1", "0", "30000").text()).isEqualTo("OK");
         same("FT.SEARCH", "books", "@price:[0 3]", "SORTBY", "price");
         for (Connection client : clients) {
             assertThat(client.ask("CLUSTER", "SETSLOT", slot, "NODE", target).text()).isEqualTo("OK");

@@ -2,11 +2,10 @@ package io.granary.node.features.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.conformance.JedisClients;
 import io.granary.node.embedded.EmbeddedCluster;
 import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
-import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.search.FTCreateParams;
 import redis.clients.jedis.search.SearchResult;
@@ -20,7 +19,7 @@ class JedisSearchTest {
     @Test
     void anIndexOfAllSlotsWorksWithJedis() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3);
-                RedisClusterClient client = RedisClusterClient.create(Set.of(new HostAndPort("127.0.0.1", cluster.node(0).port())))) {
+                RedisClusterClient client = JedisClients.ofCluster(cluster.node(0).port())) {
             assertThat(client.ftCreate("books", FTCreateParams.createParams().prefix("book:"), TextField.of("title"), TagField.of("town"))).isEqualTo("OK");
             for (int i = 0; i < 30; i++) {
                 client.hset("book:" + i, Map.of("title", "The old bridge " + i, "town", i % 2 == 0 ? "oslo" : "rome", "price", "" + i));

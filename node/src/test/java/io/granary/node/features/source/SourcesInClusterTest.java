@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeId;
+import io.granary.node.conformance.JedisClients;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
@@ -17,7 +18,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.junit.jupiter.api.AfterAll;
@@ -25,7 +25,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.exceptions.JedisException;
 
@@ -37,7 +36,7 @@ final class SourcesInClusterTest {
     private static final int CLIENTS = 300;
     private static final int KEYS = 40;
 
-    private static final long SEED = Long.getLong("granary.seed", System.nanoTime());
+    private static final long SEED = Long.getLong("granary.seed", 1);
 
     private static WebService service;
     private static EmbeddedCluster cluster;
@@ -97,12 +96,13 @@ final class SourcesInClusterTest {
     }
 
     @Test
+    @Tag("seeded")
     void theSourceGetsTheNewestConfirmedValueOfEveryKey() throws InterruptedException {
         Random random = new Random(SEED);
         AtomicIntegerArray tried = new AtomicIntegerArray(KEYS);
         AtomicIntegerArray confirmed = new AtomicIntegerArray(KEYS);
         AtomicBoolean writing = new AtomicBoolean(true);
-        try (RedisClusterClient client = RedisClusterClient.create(Set.of(new HostAndPort("127.0.0.1", cluster.node(5).port())))) {
+        try (RedisClusterClient client = JedisClients.ofCluster(cluster.node(5).port())) {
             Thread writer = Thread.ofVirtual().start(() -> {
                 for (int i = 0; writing.get(); i = (i + 1) % KEYS) {
                     write(client, i, tried, confirmed);

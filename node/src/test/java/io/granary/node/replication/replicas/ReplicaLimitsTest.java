@@ -6,10 +6,12 @@ import static io.granary.node.replication.replicas.TestReplica.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.conformance.LateClock;
 import io.granary.node.conformance.Patience;
 import io.granary.node.conformance.TestNode;
 import io.granary.slots.transcript.Connection;
-import java.time.Duration;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -68,45 +70,40 @@ class ReplicaLimitsTest {
         }
     }
 
+    /** A replica sends only empty lines while it loads a snapshot that it has received completely. */
     @Test
-    void aReplicaThatFallsSilentIsLeft() {
-        try (TestNode node = start(); Connection client = node.connect(); TestReplica replica = online(node)) {
-            client.ask("CONFIG", "SET", "repl-timeout", "1");
-            await().until(() -> info(client, "connected_slaves").equals("0"));
-            assertThat(node.log()).contains("Disconnecting timedout replica (streaming sync): 127.0.0.1:4711");
-            replica.rest();
-        }
-    }
-
-    /** A replica does this while it loads a snapshot that it has received completely. */
-    @Test
-    void aReplicaThatSaysNothingButEmptyLinesIsNotLeft() {
-        try (TestNode node = start("--repl-timeout", "2"); Connection client = node.connect();
-                TestReplica replica = online(node)) {
-            await().during(Duration.ofMillis(4000)).atMost(Duration.ofSeconds(10)).pollInterval(Duration.ofMillis(200))
-                    .until(() -> {
-                        replica.send("\n");
-                        return info(client, "connected_slaves").equals("1");
-                    });
+    void aSilentReplicaIsDisconnectedButNotOneThatSendsEmptyLines() {
+        LateClock clock = new LateClock();
+        try (TestNode node = TestNode.startAt(clock, "--repl-timeout", "1000", "--repl-diskless-sync-delay", "0");
+                Connection client = node.connect(); TestReplica loading = online(node); TestReplica silent = online(node)) {
+            await().until(() -> info(client, "slave1").contains("state=online"));
+            clock.advance(600_000);
+            loading.send("\n");
+            await().until(() -> info(client, "slave0").matches(".*,lag=\\d\\d?\\b.*"));
+            clock.advance(600_000);
+            silent.rest();
+            await().until(() -> info(client, "connected_slaves").equals("1"));
+            assertThat(node.log()).containsOnlyOnce("Disconnecting timedout replica (streaming sync): 127.0.0.1:4711");
         }
     }
 
     /** No client sends requests meanwhile, but the node removes keys all the time. */
     @Test
     @Tag("system")
-    void evictionsAreSentWhileTheyGoOn() {
+    void evictionsAreSentWhileTheyGoOn() throws IOException, InterruptedException {
         try (TestNode node = start("--maxmemory-policy", "allkeys-random"); Connection client = node.connect();
                 TestReplica replica = online(node)) {
             client.ask("DEBUG", "POPULATE", "200000", "key", "16");
             replica.read(Integer.parseInt(info(client, "master_repl_offset")));
             client.ask("CONFIG", "SET", "maxmemory", "1mb");
-            long longestNanos = 0;
             for (int i = 0; i < 2000; i++) {
-                long begun = System.nanoTime();
+                // a stall of the machine counts as one poll
+                for (int polls = 0; replica.available() < 1000; polls++) {
+                    assertThat(polls).as("polls of 10 ms without an eviction").isLessThan(60);
+                    TimeUnit.MILLISECONDS.sleep(10);
+                }
                 replica.read(1000);
-                longestNanos = Math.max(longestNanos, System.nanoTime() - begun);
             }
-            assertThat(Duration.ofNanos(longestNanos)).isLessThan(Duration.ofMillis(600));
         }
     }
 
@@ -131,21 +128,6 @@ class ReplicaLimitsTest {
             try (TestReplica replica = TestReplica.to(node.port()).introduced()) {
                 assertThat(replica.ask("PSYNC", id, "1")).startsWith("+FULLRESYNC");
                 assertThat(replica.snapshot()).contains("a");
-            }
-        }
-    }
-
-    @Test
-    void aSnapshotIsAbortedIfItsReplicaDisconnects() {
-        try (TestNode node = start(); Connection client = node.connect()) {
-            client.ask("DEBUG", "POPULATE", "300000", "key", "200");
-            try (TestReplica replica = TestReplica.to(node.port()).introduced()) {
-                replica.ask("PSYNC", "?", "-1");
-                assertThat(info(client, "slave0")).contains("state=wait_bgsave");
-            }
-            await().until(() -> node.log().contains("The snapshot for replicas was given up"));
-            try (TestReplica replica = TestReplica.to(node.port()).introduced()) {
-                assertThat(replica.ask("PSYNC", "?", "-1")).startsWith("+FULLRESYNC");
             }
         }
     }

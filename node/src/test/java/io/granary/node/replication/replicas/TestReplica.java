@@ -140,6 +140,11 @@ final class TestReplica implements AutoCloseable {
         }
     }
 
+    /** The number of bytes that can be read without waiting. */
+    int available() throws IOException {
+        return in.available();
+    }
+
     @Override
     public void close() {
         try {
