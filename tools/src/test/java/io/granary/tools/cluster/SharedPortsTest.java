@@ -26,7 +26,8 @@ class SharedPortsTest {
     /** Otherwise the client that empties a cache would empty the job queue. */
     @Test
     void noServerGetsThePortOfAnotherOne(@TempDir Path data) throws IOException {
-        List<LocalNode> nodes = List.of(new LocalNode(data, NodePorts.next()));
+        // the servers get the ports below that of the node, and no other test may take them meanwhile
+        List<LocalNode> nodes = List.of(new LocalNode(data, NodePorts.next(SERVERS + 2) + SERVERS + 1));
         List<Integer> ports = SharedPorts.choose(nodes, SERVERS);
         assertThat(ports).hasSize(SERVERS).doesNotHaveDuplicates();
 

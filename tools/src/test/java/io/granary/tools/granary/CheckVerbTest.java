@@ -80,7 +80,8 @@ class CheckVerbTest extends EmbeddedStories {
         Files.delete(cluster.directory().resolve(cluster.node(2).port() + "/nodes.conf"));
         cluster.node(2).start();
 
-        assertThat(Run.expecting(3, "check", any).out()).contains(lost + " does not answer: its address is not known");
+        await().untilAsserted(
+                () -> assertThat(Run.expecting(3, "check", any).out()).contains(lost + " does not answer: its address is not known"));
         assertThat(Run.expecting(3, "fix", any, "--yes").err()).contains(lost).contains("--fix-with-unreachable-primaries");
         assertThat(Run.expecting(1, "del-node", any, lost).err()).contains(lost + " owns 5462 slots");
     }
@@ -185,8 +186,10 @@ class CheckVerbTest extends EmbeddedStories {
     @Test
     void slotsWithoutAnOwnerGoToWhoHasTheirKeys() throws IOException {
         tell(2, "SET", "foo", "bar");   // slot 12182
+        // the owner of each slot comes first, because its next message would claim the slot again
         for (int node = 0; node < 3; node++) {
-            tell(node, "CLUSTER", "DELSLOTS", 5, 12182);
+            tell(node, "CLUSTER", "DELSLOTS", 5);
+            tell(2 - node, "CLUSTER", "DELSLOTS", 12182);
         }
         JsonNode problems = Run.expecting(3, "check", any, "--json").json().get("problems");
         assertThat(Run.texts(problems, "kind")).contains("slot-uncovered");

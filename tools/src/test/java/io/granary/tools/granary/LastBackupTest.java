@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,6 +49,7 @@ class LastBackupTest extends EmbeddedStories {
     }
 
     @Test
+    @Tag("system")
     void theBusiestKeyOfTheWholeClusterIsFound() throws IOException {
         CompletableFuture<JsonNode> found = CompletableFuture.supplyAsync(() -> {
             try {

@@ -115,7 +115,7 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("system")
+    @Tag("soak")
     void aClusterWithAPasswordIsStartedToo() throws IOException {
         int port = NodePorts.next();
         Path configuration = folder.resolve("data/" + port + "/granary.conf");
@@ -189,7 +189,7 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("system")
+    @Tag("soak")
     void theLineOfTheFileIsNamedThatLocksOutTheTools() throws IOException {
         int port = NodePorts.next();
         try {

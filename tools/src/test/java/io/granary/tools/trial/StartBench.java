@@ -1,6 +1,5 @@
 package io.granary.tools.trial;
 
-import io.granary.tools.cluster.Deadline;
 import io.granary.tools.trial.SingleClient.Latency;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -30,7 +29,6 @@ public final class StartBench implements Runnable {
     private static final int NODES = 6;
     private static final int VALUE_BYTES = 64;
     private static final int NODE_TIMEOUT_MS = 15_000;
-    private static final int TAKEOVER_SECONDS = 30;
 
     private static final String AFTER_START = "after a start";
     private static final String WARM = "warm";
@@ -104,7 +102,7 @@ public final class StartBench implements Runnable {
                 note(moments, WARM, client.send(requests));
             }
             for (TrialNode primary : cluster.primaries()) {
-                takeOver(cluster.replicaOf(primary));
+                Trials.handOver(cluster.replicaOf(primary));
             }
             cluster.awaitSettled();
             try (SingleClient client = new SingleClient(first, VALUE_BYTES)) {
@@ -117,11 +115,5 @@ public final class StartBench implements Runnable {
 
     private static void note(Map<String, List<Latency>> moments, String moment, Latency latency) {
         moments.computeIfAbsent(moment, _ -> new ArrayList<>()).add(latency);
-    }
-
-    private static void takeOver(TrialNode replica) throws IOException {
-        replica.ask("CLUSTER", "FAILOVER");
-        TrialCluster.require(Deadline.inSeconds(TAKEOVER_SECONDS).await(
-                () -> replica.info("replication").text("role").equals("master")), replica + " does not take over");
     }
 }
