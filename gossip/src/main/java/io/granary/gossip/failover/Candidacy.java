@@ -115,8 +115,9 @@ final class Candidacy {
         }
     }
 
+    /** If another candidate has asked in this epoch while the requests waited for the disk, they would only split the votes. */
     private void requestVotes(Collection<Node> nodes) {
-        messages.requestVotes(nodes, order, slots, () -> !ended);
+        messages.requestVotes(nodes, order, slots, () -> !ended && !rivalled);
     }
 
     /** Another candidate asks for votes: each voter has only one in an epoch. */

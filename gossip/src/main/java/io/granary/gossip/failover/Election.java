@@ -33,8 +33,7 @@ import org.jspecify.annotations.Nullable;
  * primary that keeps the rest. A voter that knows of more slots than the candidate asks for says so before it votes. Then
  * the election begins anew. It also begins anew when the primary itself is heard.
  *
- * <p>SEVERAL SHARDS may lose their primaries at once. Elections that begin at the same moment use the same epoch, and each
- * voter has only one vote in it. So a shard waits {@link ElectionRank#SHARD_MS} for each failed shard before it, by name.
+ * <p>SEVERAL SHARDS may lose their primaries at once. They ask for votes in turn: see {@link ShardTurns}.
  *
  * <p>ASKING AGAIN. A voter may not know of the failure yet, may be unreachable, or may have made a promise to the old
  * primary. The replica asks voters without an answer again, in the same epoch, less and less often. When another candidate
@@ -73,6 +72,7 @@ public final class Election {
     private final UnresolvedElections unresolved;
     private final Completeness completeness;
     private final ElectionRank rank;
+    private final ShardTurns turns;
     private @Nullable Candidacy candidacy;
     private long notBeforeMs;
 
@@ -92,6 +92,7 @@ public final class Election {
         this.unresolved = unresolved;
         this.completeness = new Completeness(state, messages);
         this.rank = new ElectionRank(state);
+        this.turns = new ShardTurns(state);
     }
 
     /** A node has sent a new message. If the node is a sibling, the message contains its offset. */
@@ -103,7 +104,10 @@ public final class Election {
     }
 
     /** Another candidate asks for votes. */
-    public void rivalAsked(BusHeader request) {
+    public void rivalAsked(Node rival, BusHeader request) {
+        if (rival.primary != null && rival.primary != state.myself.primary) {
+            turns.asked(rival.primary, request.currentEpoch());
+        }
         if (candidacy != null) {
             candidacy.rivalAsked(request);
         }
@@ -206,8 +210,8 @@ public final class Election {
                 messages.inquire(link);
             }
         }
-        state.notice("Start of election delayed for " + rank.delayMs(primary) + " milliseconds (rank #" + rank.rank()
-                + ", offset " + state.myself.offset + ").");
+        state.notice("Start of election delayed for " + (rank.delayMs() + turns.delayMs(primary)) + " milliseconds (rank #"
+                + rank.rank() + ", offset " + state.myself.offset + ").");
     }
 
     private void end() {
@@ -244,7 +248,14 @@ public final class Election {
     private boolean isDue(Candidacy own) {
         long waitedMs = state.nowMs - own.begunMs;
         boolean counted = own.silentSiblings.isEmpty() || waitedMs >= CENSUS_MS;
-        return own.isOrdered() || counted && waitedMs >= rank.delayMs(own.primary) && unresolved.canBeWon();
+        return own.isOrdered() || counted && state.nowMs >= turnMs(own) && unresolved.canBeWon();
+    }
+
+    /** When this replica may ask. If a sibling is ahead, the turn of the shard is that sibling's, however long the shard has waited for it. */
+    private long turnMs(Candidacy own) {
+        long siblingsMs = rank.delayMs();
+        long sinceMs = Math.max(own.begunMs + siblingsMs, turns.lastAskedMs() + Math.min(siblingsMs, ElectionRank.RANK_MS));
+        return sinceMs + turns.delayMs(own.primary);
     }
 
     /**

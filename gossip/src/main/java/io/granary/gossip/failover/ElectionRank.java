@@ -4,15 +4,11 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Node;
 
-/**
- * How long this replica waits before it asks for votes, so that others can win first: siblings that are ahead of it, and shards
- * that have lost their primaries in the same moments.
- */
+/** How long this replica waits before it asks for votes, so that siblings that are ahead of it can win first. */
 final class ElectionRank {
 
     static final long RANK_MS = 400;
     static final long FOREIGN_RANK_MS = 1000;
-    static final long SHARD_MS = 50;
 
     /**
      * The delay for each sibling that is ahead, if this replica has its data from a file or an earlier primary and has had no
@@ -23,22 +19,17 @@ final class ElectionRank {
 
     private static final long UNREACHED_RANK_MS = 10_000;
 
-    /** Shards compete for votes only if their primaries failed within this time. */
-    private static final long RIVALRY_MS = 2000;
-
     private final ClusterState state;
 
     ElectionRank(ClusterState state) {
         this.state = state;
     }
 
-    long delayMs(Node primary) {
+    long delayMs() {
         long delayMs = state.nodes().stream().anyMatch(this::mayBeAhead) ? UNREACHED_RANK_MS : 0;
         for (Node node : state.nodes()) {
             if (isAhead(node)) {
                 delayMs += rankMs(node);
-            } else if (competes(node, primary)) {
-                delayMs += SHARD_MS;
             }
         }
         return delayMs;
@@ -100,14 +91,5 @@ final class ElectionRank {
         String preferred = state.settings.replicas().preferredZone();
         boolean differ = !preferred.isEmpty() && node.zone.equals(preferred) != other.zone.equals(preferred);
         return differ ? node.zone.equals(preferred) : node.id.compareTo(other.id) < 0;
-    }
-
-    /** Whether another shard lost its primary at about the same time, and its replicas ask for votes first. */
-    private boolean competes(Node node, Node primary) {
-        return node != primary
-                && node.isVoter()
-                && node.is(NodeFlag.FAIL)
-                && state.nowMs - node.failedMs < RIVALRY_MS
-                && node.id.compareTo(primary.id) < 0;
     }
 }

@@ -19,11 +19,16 @@ public final class Promises {
 
     private static final long LEAST_MS = 250;
 
-    /**
-     * The least length of a promise per primary in the cluster. Each primary pings all others within a third of the resulting
-     * time.
-     */
+    /** The length of a promise grows with the number of primaries, so that each sends a constant number of pings in a second. */
     private static final long PER_PRIMARY_MS = 10;
+
+    /**
+     * A failover waits for the promises, so they stop growing at this length. In still larger clusters they last {@link
+     * #PER_PRIMARY_LEAST_MS} for each primary: more than the pause between two pings of release 0.1, which knows no such limit.
+     */
+    private static final long USUAL_MOST_MS = 2000;
+
+    private static final long PER_PRIMARY_LEAST_MS = 4;
 
     private final ClusterState state;
     private final UnresolvedElections unresolved;
@@ -44,6 +49,11 @@ public final class Promises {
 
     /** How long promises are, by the number of primaries with slots. */
     public static long lengthMs(ClusterState state) {
+        return Math.min(longestMs(state), Math.max(USUAL_MOST_MS, PER_PRIMARY_LEAST_MS * state.size()));
+    }
+
+    /** How long the promises of a node of any release may be. */
+    private static long longestMs(ClusterState state) {
         long wantedMs = Math.max(LEAST_MS, PER_PRIMARY_MS * state.size());
         return Math.min(Math.min(wantedMs, state.settings.nodeTimeoutMs()), BusHeader.Stamp.PROMISE_LIMIT_MS);
     }
@@ -113,7 +123,7 @@ public final class Promises {
      * to the primary does not forbid the vote if the candidate will wait until the primary has paused its writes.
      */
     boolean forbid(Node candidate, BusHeader request) {
-        if (state.nowMs <= voterSinceMs + 2 * lengthMs(state)) {
+        if (state.nowMs <= voterSinceMs + 2 * longestMs(state)) {
             return true;
         }
         Node primary = candidate.primary;

@@ -108,7 +108,12 @@ public final class UnresolvedElections {
             known.notedMs = state.nowMs;
             state.contest(node, epoch);
             state.currentEpoch = Math.max(state.currentEpoch, epoch);
-            state.changedDurably();
+            if (state.myself.isVoter() || node.shard().equals(state.myself.shard())) {
+                state.changedDurably();
+            } else {
+                // A replica gives no votes, and stores all before it leads. Its disk should be free when its turn to ask comes.
+                state.learned(true);
+            }
         }
     }
 
@@ -165,9 +170,13 @@ public final class UnresolvedElections {
 
     /**
      * Settles the contest if all other nodes of the shard are bystanders. Asks the nodes that have not recently answered as
-     * bystanders.
+     * bystanders. Only its own answer settles the contest of a node without slots, so its successor is not asked for as long as it is down.
      */
     private void lookInto(Node contested) {
+        if (!contested.isVoter()) {
+            ask(contested);
+            return;
+        }
         String shard = contested.shard();
         long notedMs = of(contested).notedMs;
         boolean othersStandBy = true;
@@ -177,7 +186,7 @@ public final class UnresolvedElections {
                 ask(node);
             }
         }
-        if (contested.isVoter() && othersStandBy) {
+        if (othersStandBy) {
             settle(contested);
         }
     }

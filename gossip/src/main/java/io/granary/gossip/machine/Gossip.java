@@ -25,6 +25,7 @@ import io.granary.gossip.members.FailureDetector;
 import io.granary.gossip.members.Links;
 import io.granary.gossip.members.Membership;
 import io.granary.gossip.members.Pinging;
+import io.granary.gossip.members.RollCall;
 import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.gossip.ownership.IgnoredClaims;
 import io.granary.gossip.ownership.SlotClaims;
@@ -64,6 +65,7 @@ public final class Gossip {
     private final Calm calm;
     private final Membership membership;
     private final FailureDetector failures;
+    private final RollCall rollCall;
     private final Reception reception;
     private final Operators operators;
     private final HandOver handOver;
@@ -123,10 +125,11 @@ public final class Gossip {
         this.calm = new Calm(state, pinging);
         this.membership = new Membership(state, links, blacklist, pinging);
         this.failures = new FailureDetector(state, messages, safety.promises());
+        this.rollCall = new RollCall(state, messages);
         this.handOver = new HandOver(
                 state, messages, role, safety.unresolved(), higher, safety.reelection(), known);
         this.reception = new Reception(
-                state, links, messages, membership, failures, claims, epochs, safety.votes(), election, manual,
+                state, links, messages, membership, failures, rollCall, claims, epochs, safety.votes(), election, manual,
                 safety, handOver, blacklist, known);
         this.operators = new Operators(
                 state, links, messages, membership, failures, epochs,
@@ -347,6 +350,7 @@ public final class Gossip {
         membership.tick();
         links.tick();
         pinging.tick(second);
+        rollCall.tick();
         failures.tick();
         safety.tick();
         manual.tick();

@@ -17,6 +17,7 @@ import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.members.FailureDetector;
 import io.granary.gossip.members.Links;
 import io.granary.gossip.members.Membership;
+import io.granary.gossip.members.RollCall;
 import io.granary.gossip.ownership.SlotClaims;
 import io.granary.gossip.state.Blacklist;
 import io.granary.gossip.state.ClusterState;
@@ -41,6 +42,7 @@ final class Reception {
     private final Messages messages;
     private final Membership membership;
     private final FailureDetector failures;
+    private final RollCall rollCall;
     private final SlotClaims claims;
     private final Epochs epochs;
     private final Votes votes;
@@ -57,6 +59,7 @@ final class Reception {
             Messages messages,
             Membership membership,
             FailureDetector failures,
+            RollCall rollCall,
             SlotClaims claims,
             Epochs epochs,
             Votes votes,
@@ -71,6 +74,7 @@ final class Reception {
         this.messages = messages;
         this.membership = membership;
         this.failures = failures;
+        this.rollCall = rollCall;
         this.claims = claims;
         this.epochs = epochs;
         this.votes = votes;
@@ -84,8 +88,11 @@ final class Reception {
 
     void received(Link link, BusMessage message) {
         messages.count(message);
-        Node sender = sender(link, message.header());
-        if (sender != null) {
+        Node sender = member(message.header());
+        if (sender != null && link.inbound && !links.identify(link, sender)) {
+            return;
+        }
+        if (sender != null && link.node == sender) {
             fromMember(link, sender, message);
         } else if (message instanceof BusMessage.Heartbeat heartbeat && link.inbound) {
             fromStranger(link, heartbeat);
@@ -114,7 +121,7 @@ final class Reception {
             case BusMessage.Fail fail -> failures.told(fail, sender);
             case BusMessage.Update update -> claims.updated(update);
             case BusMessage.FailoverAuthRequest request -> {
-                election.rivalAsked(request.header());
+                election.rivalAsked(sender, request.header());
                 votes.requested(sender, request.header(), link);
             }
             case BusMessage.FailoverAuthAck vote -> {
@@ -129,19 +136,10 @@ final class Reception {
         }
     }
 
-    /**
-     * The member that sent a message. Null for a stranger and for this node itself, and on an outbound link for any node
-     * but the expected one.
-     */
-    private @Nullable Node sender(Link link, BusHeader header) {
+    /** The member that a message names as its sender. Null for a stranger and for this node itself. */
+    private @Nullable Node member(BusHeader header) {
         Node sender = state.node(header.sender());
-        if (sender == null || sender == state.myself || sender.is(NodeFlag.HANDSHAKE)) {
-            return null;
-        }
-        if (link.inbound) {
-            links.identify(link, sender);
-        }
-        return link.node == sender ? sender : null;
+        return sender == null || sender == state.myself || sender.is(NodeFlag.HANDSHAKE) ? null : sender;
     }
 
     /**
@@ -231,6 +229,7 @@ final class Reception {
                 gossip(sender, entry);
             }
             extensions(link, sender, heartbeat);
+            rollCall.heard(link, heartbeat);
         }
         if (heartbeat.type() != MessageType.PONG && sure && handOver.agrees(sender, header)) {
             messages.confirmation(link, heartbeat);
@@ -245,6 +244,7 @@ final class Reception {
             node.answeredPingSentMs = node.pingSentMs;
             node.pingSentMs = 0;
         }
+        links.answered(node);
         failures.answered(node);
     }
 

@@ -6,6 +6,7 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.Output;
 import io.granary.gossip.failover.Promises;
 import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.GossipSection;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
@@ -43,13 +44,8 @@ public final class FailureDetector {
     /** How far the clock of another node may be ahead of ours. */
     private static final long CLOCK_TOLERANCE_MS = 500;
 
-    /**
-     * The number of primaries that are told about a new suspicion at once. If there are more than {@link #REPORTED_AT_ONCE}
-     * suspects, none is told.
-     */
+    /** The number of primaries that are told about a new suspicion at once. */
     private static final int LISTENERS = 8;
-
-    private static final int REPORTED_AT_ONCE = 16;
 
     /** An arbitrary odd number that scatters hash codes. */
     private static final int SCATTER = 0x9E3779B1;
@@ -169,22 +165,21 @@ public final class FailureDetector {
     /**
      * Tells new suspicions to the nodes that can act on them: the replicas of the suspect, and some primaries. All senders
      * choose the same primaries, so that one of them soon has the reports of a majority. If all nodes told all others, a large
-     * cluster would be flooded. Many suspects at once indicate a partition, and are left to gossip.
+     * cluster would be flooded. Each listener gets one message with the suspects that concern it.
      */
     private void report() {
         unreported.removeIf(node -> !node.isFailing() || state.node(node.id) != node);
-        if (unreported.size() <= REPORTED_AT_ONCE && state.myself.isVoter()) {
-            List<Node> suspects = List.copyOf(unreported);
-            Set<Link> listeners = new LinkedHashSet<>();
-            suspects.forEach(suspect -> addListeners(suspect, listeners));
-            for (Link listener : listeners) {
-                messages.report(listener, suspects);
-            }
+        if (state.myself.isVoter()) {
+            Map<Link, List<Node>> reports = new LinkedHashMap<>();
+            unreported.stream().limit(GossipSection.ENTRIES_LIMIT).forEach(suspect ->
+                    listeners(suspect).forEach(link -> reports.computeIfAbsent(link, _ -> new ArrayList<>()).add(suspect)));
+            reports.forEach(messages::report);
         }
         unreported.clear();
     }
 
-    private void addListeners(Node suspect, Set<Link> listeners) {
+    private List<Link> listeners(Node suspect) {
+        List<Link> listeners = new ArrayList<>();
         List<Link> voters = new ArrayList<>();
         for (Node node : state.nodes()) {
             Link link = node.openLink();
@@ -200,6 +195,7 @@ public final class FailureDetector {
         int salt = suspect.id.hashCode();
         voters.sort(Comparator.comparingInt(link -> (link.peer().id.hashCode() ^ salt) * SCATTER));
         listeners.addAll(voters.subList(0, Math.min(voters.size(), LISTENERS)));
+        return listeners;
     }
 
     /** A node has answered a ping. This ends a PFAIL, and in some cases a FAIL. */
@@ -267,8 +263,9 @@ public final class FailureDetector {
      * against itself, since a small cluster may have no other voter.
      */
     private void failIfAgreed(Node node) {
-        int agreed = reports(node) + (state.myself.isVoter() ? 1 : 0) + (node.behind && node.isVoter() ? 1 : 0);
-        if (!node.is(NodeFlag.PFAIL) || agreed < state.quorum()) {
+        int needed = state.quorum() - (state.myself.isVoter() ? 1 : 0) - (node.behind && node.isVoter() ? 1 : 0);
+        // This runs for each report, so the reports are checked one by one only if there may be enough.
+        if (!node.is(NodeFlag.PFAIL) || node.failureReports.size() < needed || reports(node) < needed) {
             return;
         }
         state.notice("Marking node " + node + " as failing (quorum reached).");

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A connection that fails is tried again after a delay that doubles, and only so many are begun in one tick: when a
  * switch comes back, hundreds of nodes must not dial each other in the same moment. A sign of life from the peer ends the
  * delay.
+ *
+ * <p>The host of an overloaded or stopped process still accepts connections. Each one that is given up remains in its queue, and is work that
+ * the process has to do before it can answer. So until the peer answers, each new connection is kept twice as long as the one before.
  */
 public final class Links {
 
@@ -32,6 +35,9 @@ public final class Links {
 
     /** A peer that connects must identify itself within this time, or within a node timeout if that is longer. */
     private static final long STRANGER_MS = 15000;
+
+    /** An unanswered connection is kept for at most this many node timeouts. Then it may be broken, and not the peer. */
+    private static final int UNANSWERED_TIMEOUTS_MOST = 16;
 
     /**
      * When this node tries again to connect to a node.
@@ -53,6 +59,10 @@ public final class Links {
     private final Messages messages;
     private final Map<Long, Link> links = new HashMap<>();
     private final Map<Node, Retry> retries = new WeakHashMap<>();
+
+    /** For how many node timeouts the link to a node is kept without an answer, if that is more than one. */
+    private final Map<Node, Integer> unansweredTimeouts = new WeakHashMap<>();
+
     private final Set<Link> strangers = new LinkedHashSet<>();
     private long lastNumber;
     private long lastOrder;
@@ -175,10 +185,15 @@ public final class Links {
 
     /**
      * The peer of an inbound link has said who it is. The newest connection of a peer counts; an older one is a leftover.
+     * Returns false if this link is the leftover, and was closed: a process that has many connections to catch up with reads them in any order.
      */
-    public void identify(Link link, Node node) {
+    public boolean identify(Link link, Node node) {
         if (link.node == node) {
-            return;
+            return true;
+        }
+        if (node.inbound != null && node.inbound.order > link.order) {
+            close(link);
+            return false;
         }
         if (link.node != null) {
             link.node.inbound = null;
@@ -190,10 +205,34 @@ public final class Links {
         link.node = node;
         strangers.remove(link);
         state.changedSoon();
+        return true;
     }
 
     public void signOfLife(Node node) {
         retries.remove(node);
+    }
+
+    /** A node has answered a ping on this node's link to it. */
+    public void answered(Node node) {
+        unansweredTimeouts.remove(node);
+    }
+
+    /**
+     * Closes a link on which a ping is overdue, so that the next tick makes a new one. If earlier links had no answer either, the ping is
+     * repeated for a while instead: it may have been lost, and a host that has restarted resets the connection only when data arrives.
+     */
+    void replace(Link link) {
+        Node node = link.peer();
+        long timeoutMs = state.settings.nodeTimeoutMs();
+        int timeouts = unansweredTimeouts.getOrDefault(node, 1);
+        if (!link.up) {
+            close(link);
+        } else if (state.nowMs - link.createdMs > timeouts * timeoutMs) {
+            unansweredTimeouts.put(node, Math.min(2 * timeouts, UNANSWERED_TIMEOUTS_MOST));
+            close(link);
+        } else if (state.nowMs - node.askedMs > timeoutMs) {
+            messages.inquire(link, false);
+        }
     }
 
     void close(Link link) {

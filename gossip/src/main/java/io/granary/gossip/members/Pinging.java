@@ -24,7 +24,7 @@ public final class Pinging {
     private static final int EXTRA_IN_A_TICK = 20;
 
     /** A cluster is small if it has at most this many primaries, or nodes. */
-    private static final int SMALL = 25;
+    static final int SMALL = 25;
 
     /**
      * Nodes count as joining together if they join within this time of each other. After the last of them, this node pings
@@ -118,7 +118,7 @@ public final class Pinging {
                 continue;
             }
             if (isStuck(link, node)) {
-                links.close(link);
+                links.replace(link);
             } else if (link.up && canBePinged(node) && state.nowMs - node.pongReceivedMs > state.settings.nodeTimeoutMs() / 2) {
                 messages.ping(link);
             }

@@ -200,7 +200,7 @@ public final class Messages {
 
     // -- failures
 
-    /** Tells a node at once which nodes this node suspects. */
+    /** Tells a node at once which nodes this node suspects, or awaits an answer from. */
     public void report(Link link, List<Node> suspects) {
         List<GossipEntry> entries = new ArrayList<>();
         suspects.forEach(suspect -> entries.add(gossip.entry(suspect)));

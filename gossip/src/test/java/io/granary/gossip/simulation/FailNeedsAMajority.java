@@ -8,6 +8,7 @@ import io.granary.gossip.NodeView;
 import io.granary.gossip.Output;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -21,30 +22,39 @@ final class FailNeedsAMajority implements Invariant {
 
     private record Suspicion(NodeId observer, NodeId suspect) {}
 
-    private final Simulation simulation;
+    /** The latest view of a node, and when it was published. */
+    private record Seen(SimulatedNode node, ClusterView view, long atMs) {}
+
+    private final Map<NodeId, Seen> latest = new HashMap<>();
+
+    /** The suspicions that no latest view shows. */
     private final Map<Suspicion, Long> lastSuspectedMs = new HashMap<>();
 
     /** The FAIL messages of each node, until its view shows why it has sent them. */
     private final Map<SimulatedNode, BusMessage.Fail> called = new HashMap<>();
 
-    FailNeedsAMajority(Simulation simulation) {
-        this.simulation = simulation;
-    }
-
     @Override
     public void sees(SimulatedNode node, ClusterView before, ClusterView view, long nowMs) {
-        if (before != null) {
-            noteSuspicions(before, nowMs);
-        }
-        noteSuspicions(view, nowMs);
-    }
-
-    private void noteSuspicions(ClusterView view, long nowMs) {
-        for (NodeView other : view.nodes()) {
-            if (other.is(NodeFlag.PFAIL) || other.is(NodeFlag.FAIL)) {
-                lastSuspectedMs.put(new Suspicion(view.myself().id(), other.id()), nowMs);
+        NodeId me = view.myself().id();
+        Seen last = latest.put(me, new Seen(node, view, nowMs));
+        List<NodeView> others = last == null ? List.of() : last.view.nodes();
+        for (int i = 0; i < others.size(); i++) {
+            NodeView other = others.get(i);
+            boolean same = i < view.nodes().size() && view.nodes().get(i) == other;
+            if (!same && isFailing(other)) {
+                lastSuspectedMs.put(new Suspicion(me, other.id()), before == null ? last.atMs : nowMs);
             }
         }
+    }
+
+    private static boolean isFailing(NodeView node) {
+        return node != null && (node.is(NodeFlag.PFAIL) || node.is(NodeFlag.FAIL));
+    }
+
+    private boolean hasSuspected(NodeId observer, NodeId suspect, long sinceMs) {
+        Seen seen = latest.get(observer);
+        return lastSuspectedMs.getOrDefault(new Suspicion(observer, suspect), -1L) >= sinceMs
+                || seen != null && (seen.node.isListening() || seen.atMs >= sinceMs) && isFailing(seen.view.node(suspect));
     }
 
     @Override
@@ -60,12 +70,6 @@ final class FailNeedsAMajority implements Invariant {
     }
 
     private void check(SimulatedNode node, ClusterView view, BusMessage.Fail fail, long nowMs) {
-        // a node that still suspects another one may not have published a view for long
-        for (SimulatedNode each : simulation.nodes()) {
-            if (each.isListening()) {
-                noteSuspicions(each.view(), nowMs);
-            }
-        }
         // one message may both report a suspicion to the caller and move slots from one voter to another
         Set<NodeId> before = voters(node.view());
         Set<NodeId> after = voters(view);
@@ -86,8 +90,7 @@ final class FailNeedsAMajority implements Invariant {
         long since = nowMs - 4 * node.settings().nodeTimeoutMs() - 10_000;
         // the sender of the FAIL message has lost contact too, even if its view does not show this yet
         long agreed = voters.stream()
-                .filter(voter -> voter.equals(fail.header().sender())
-                        || lastSuspectedMs.getOrDefault(new Suspicion(voter, fail.node()), -1L) >= since)
+                .filter(voter -> voter.equals(fail.header().sender()) || hasSuspected(voter, fail.node(), since))
                 .count();
         return agreed >= voters.size() / 2 + 1;
     }

@@ -94,6 +94,24 @@ final class FailoverTest {
         millisUntil(() -> node(1).replication().writes().equals(written));
     }
 
+    /** The old primary stays contested while it is down, but no answer of its successor can change that. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void aPrimaryThatStaysDownCausesNoMoreMessages(long seed) {
+        start(seed, 9);
+        long before = messagesInTwoSeconds();
+        node(1).kill(false);
+        millisUntil(() -> allFollow(node(4), 0) || allFollow(node(7), 0));
+        simulation.run(500);
+        assertThat(messagesInTwoSeconds()).isLessThan(before);
+    }
+
+    private long messagesInTwoSeconds() {
+        long before = simulation.network().messages();
+        simulation.run(2000);
+        return simulation.network().messages() - before;
+    }
+
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void anAgreedFailoverLosesNothingAndTakesNoTime(long seed) {

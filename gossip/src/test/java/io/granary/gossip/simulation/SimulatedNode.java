@@ -264,6 +264,18 @@ final class SimulatedNode implements Station {
         }
     }
 
+    /** Lets a paused process handle the oldest input that waits for it. */
+    void handleOneInput() {
+        if (!backlog.isEmpty()) {
+            handle(backlog.remove());
+        }
+    }
+
+    /** The number of connections that the host has accepted for this process. */
+    long accepted() {
+        return -lastAccepted;
+    }
+
     /** Kills the process at once. {@code powerless}: the whole machine loses power. */
     void kill(boolean powerless) {
         fate = powerless ? Fate.POWERLESS : Fate.KILLED;

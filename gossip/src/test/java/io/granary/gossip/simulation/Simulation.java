@@ -61,7 +61,7 @@ final class Simulation {
         invariants.add(new OneOwnerPerSlotAndEpoch());
         invariants.add(new EpochsNeverFallBack());
         invariants.add(new OneVotePerEpoch(this));
-        invariants.add(new FailNeedsAMajority(this));
+        invariants.add(new FailNeedsAMajority());
     }
 
     /** Adds an invariant that must hold from now on. */

@@ -1,0 +1,81 @@
+package io.granary.gossip.members;
+
+import io.granary.gossip.BusMessage;
+import io.granary.gossip.GossipEntry;
+import io.granary.gossip.MessageType;
+import io.granary.gossip.NodeFlag;
+import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.Link;
+import io.granary.gossip.state.Messages;
+import io.granary.gossip.state.Node;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Lets the voters of a large cluster begin to measure a silence at about the same time.
+ *
+ * <p>A voter suspects a node a node timeout after its own ping, and a FAIL needs a majority. In a large cluster, the pings of the voters
+ * are spread over up to half a node timeout. If a third of the primaries is silent, the majority needs three of four remaining voters, and
+ * would wait for the late ones. So a voter whose ping to another voter is overdue pings all voters, and tells them to do the same. It does
+ * so at most once in half a node timeout, which is how often nodes ping each other anyway.
+ */
+public final class RollCall {
+
+    private static final long OVERDUE_MS = 300;
+
+    private final ClusterState state;
+    private final Messages messages;
+    private long nextMs;
+
+    public RollCall(ClusterState state, Messages messages) {
+        this.state = state;
+        this.messages = messages;
+    }
+
+    public void tick() {
+        if (mayBegin()) {
+            state.nodes().stream().filter(this::isOverdue).findFirst().ifPresent(overdue -> {
+                List<Link> voters = voters();
+                voters.forEach(link -> messages.report(link, List.of(overdue)));
+                ping(voters);
+            });
+        }
+    }
+
+    /** Joins the roll call of another voter. Its message is a pong without a ping, about one node that has not answered and does not fail. */
+    public void heard(Link link, BusMessage.Heartbeat heartbeat) {
+        if (link.inbound && heartbeat.type() == MessageType.PONG && heartbeat.gossip().size() == 1 && mayBegin()) {
+            GossipEntry entry = heartbeat.gossip().getFirst();
+            if (entry.pingSentS() != 0 && !entry.is(NodeFlag.PFAIL) && !entry.is(NodeFlag.FAIL)) {
+                ping(voters());
+            }
+        }
+    }
+
+    private boolean mayBegin() {
+        return state.size() > Pinging.SMALL && state.myself.isVoter() && state.nowMs >= nextMs;
+    }
+
+    private boolean isOverdue(Node node) {
+        return node.isVoter() && !node.isFailing() && node.openLink() != null && node.pingSentMs != 0
+                && state.nowMs - Math.max(node.pingSentMs, node.dataReceivedMs) > OVERDUE_MS;
+    }
+
+    /** The links to the voters that have answered their last ping. */
+    private List<Link> voters() {
+        List<Link> links = new ArrayList<>();
+        for (Node node : state.nodes()) {
+            Link link = node.openLink();
+            if (link != null && node.isVoter() && node.pingSentMs == 0) {
+                links.add(link);
+            }
+        }
+        return links;
+    }
+
+    private void ping(List<Link> voters) {
+        nextMs = state.nowMs + state.settings.nodeTimeoutMs() / 2;
+        state.keepTicking();
+        voters.forEach(link -> messages.inquire(link, false));
+    }
+}
