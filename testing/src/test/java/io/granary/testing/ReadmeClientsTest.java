@@ -2,9 +2,9 @@ package io.granary.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.slots.tier.Programs;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
@@ -27,17 +28,24 @@ import org.springframework.data.redis.core.StringRedisTemplate;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol;
 
-/** The lines with which README.md connects an application: no request fails while a replica replaces a killed primary. */
+/** The lines with which the README and the page of clients connect an application: no request fails while a killed primary is replaced. */
+@Tag("system")
 @GranaryTest(directives = {"--cluster-write-quorum", "majority"})
 class ReadmeClientsTest {
 
     private static final Path README = Path.of("../README.md");
+    private static final Path CLIENTS = Path.of("../docs/operating/clients.md");
     private static final int KEYS = 20;
     private static final int SECONDS_MAX = 60;
     /** A key in slot 0, whose primary serves the standalone server. */
     private static final String IN_SLOT_0 = "{06S}";
     /** Not the first one in PATH: only this one knows the packages of Debian. */
     private static final String PYTHON = "/usr/bin/python3";
+
+    private static final String NO_DEPRECATION = """
+            import warnings
+            warnings.simplefilter("error", DeprecationWarning)
+            """;
 
     /** The programs write each line that they read to a key, and print the value of the key. */
     private static final String REST_IN_PYTHON = """
@@ -90,24 +98,27 @@ class ReadmeClientsTest {
 
     @Test
     void python(TestCluster cluster) throws IOException, InterruptedException {
-        assumeTrue(runs(PYTHON, "-c", "import redis.cluster"), "not installed: python3-redis");
-        runAndKill(cluster, lastPrimary(cluster), lines("python", cluster) + REST_IN_PYTHON, PYTHON);
+        runAndKill(cluster, lastPrimary(cluster), lines("python", cluster) + REST_IN_PYTHON, Programs.find(PYTHON));
+    }
+
+    @Test
+    void currentPythonClientWithoutWarnings(TestCluster cluster) throws IOException, InterruptedException {
+        String program = NO_DEPRECATION + lines("python", cluster) + REST_IN_PYTHON;
+        runAndKill(cluster, lastPrimary(cluster), program, Programs.installed("redis-py/bin/python"));
     }
 
     @Test
     void node(TestCluster cluster) throws IOException, InterruptedException {
-        assumeTrue(Files.exists(Path.of("../target/ioredis/node_modules/ioredis")),
-                "not installed: npm install --prefix target/ioredis ioredis@6.2.0");
-        runAndKill(cluster, lastPrimary(cluster), lines("node", cluster) + REST_IN_JAVASCRIPT, "node");
+        Programs.installed("ioredis/node_modules/ioredis");
+        runAndKill(cluster, lastPrimary(cluster), lines("node", cluster) + REST_IN_JAVASCRIPT, Programs.find("node"));
     }
 
     @Test
     void celery(TestCluster cluster) throws IOException, InterruptedException {
-        assumeTrue(runs(PYTHON, "-c", "import celery"), "not installed: celery");
         EmbeddedNode owner = cluster.primaryOf(IN_SLOT_0);
         EmbeddedNode door = cluster.nodes().stream().filter(node -> node != owner).findFirst().orElseThrow();
         String port = Integer.toString(StandaloneCutsTest.open(door));
-        runAndKill(cluster, owner, lines("celery", cluster).replace("PORT", port) + REST_OF_CELERY, PYTHON);
+        runAndKill(cluster, owner, lines("celery", cluster).replace("PORT", port) + REST_OF_CELERY, Programs.find(PYTHON));
     }
 
     /** The last one of CLUSTER SLOTS, because redis-py 4.3 cannot do without the first one. */
@@ -121,7 +132,8 @@ class ReadmeClientsTest {
 
     /** The block of this client, with the ports of the cluster. */
     private static String lines(String client, TestCluster cluster) throws IOException {
-        Matcher block = Pattern.compile("<!-- client: " + client + " -->\n```\\w+\n(.*?)```", Pattern.DOTALL).matcher(Files.readString(README));
+        Matcher block = Pattern.compile("<!-- client: " + client + " -->\n```\\w+\n(.*?)```", Pattern.DOTALL)
+                .matcher(Files.readString(README) + Files.readString(CLIENTS));
         assertThat(block.find()).as(client).isTrue();
         String lines = block.group(1);
         for (int i = 0; i < cluster.nodes().size(); i++) {
@@ -141,10 +153,10 @@ class ReadmeClientsTest {
         }
     }
 
-    private void runAndKill(TestCluster cluster, EmbeddedNode victim, String program, String interpreter) throws IOException, InterruptedException {
+    private void runAndKill(TestCluster cluster, EmbeddedNode victim, String program, Path interpreter) throws IOException, InterruptedException {
         Path file = Files.writeString(folder.resolve("program"), program);
         Path errors = folder.resolve("errors");
-        ProcessBuilder builder = new ProcessBuilder(interpreter, file.toString()).redirectError(errors.toFile());
+        ProcessBuilder builder = new ProcessBuilder(interpreter.toString(), file.toString()).redirectError(errors.toFile());
         builder.environment().put("NODE_PATH", Path.of("../target/ioredis/node_modules").toAbsolutePath().toString());
         Process process = builder.start();
         try (BufferedWriter requests = process.outputWriter(); BufferedReader replies = process.inputReader()) {
@@ -165,9 +177,5 @@ class ReadmeClientsTest {
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
-    }
-
-    private static boolean runs(String... command) throws IOException, InterruptedException {
-        return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start().waitFor() == 0;
     }
 }

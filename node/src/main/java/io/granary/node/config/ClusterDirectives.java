@@ -66,7 +66,7 @@ final class ClusterDirectives {
                     "Lets the cluster balance the load of its primaries by itself, and limits how many slots move in an hour; 0 for none. The log "
                             + "says why slots move. No slot moves while a node is down (Granary).").effective(),
             number("cluster-balance-period", 10, 3_600_000, 60_000,
-                    "Milliseconds between two measurements of the load, for tests.").hidden().ofNode(),
+                    "Milliseconds between two measurements of the load, for tests.").hidden().effective().ofNode(),
             number("cluster-slot-migration-log-max-len", 0, Integer.MAX_VALUE, 1000,
                     "The maximum number of slot moves in CLUSTER GETSLOTMIGRATIONS (Valkey).").effective(),
             flag("cluster-slot-stats-enabled", true,
