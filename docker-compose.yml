@@ -12,6 +12,9 @@
 # GRANARY_STANDALONE_PORTS  the same for applications that cannot use a cluster, 638
 # GRANARY_NET      the network's addresses without the last part, 172.30.77
 # GRANARY_NETWORK  its name, granary
+#
+# No acknowledged write is lost, and every read is current (docs/operating/promises.md):
+#   GRANARY_WRITE_QUORUM=majority GRANARY_LINEARIZABLE_READS=yes docker compose up -d
 
 x-health: &health
   interval: 2s
@@ -41,6 +44,10 @@ x-node: &node
     - failover
     - --maxmemory
     - 192mb
+    - --cluster-write-quorum
+    - ${GRANARY_WRITE_QUORUM:-no}
+    - --cluster-linearizable-reads
+    - ${GRANARY_LINEARIZABLE_READS:-no}
     # One address for applications that cannot use a cluster, and a second server.
     - --standalone-port
     - "6379"

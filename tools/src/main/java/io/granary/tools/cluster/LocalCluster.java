@@ -102,15 +102,21 @@ public final class LocalCluster {
         return nodes.stream().map(LocalNode::address).toList();
     }
 
-    /** Configures the user and the password of new nodes. Existing nodes keep their configuration. */
-    public void configure(Access access) throws IOException {
+    /**
+     * Configures the user, the password and further directives of new nodes. Existing nodes keep their configuration, so they must
+     * already have these directives.
+     */
+    public void configure(Access access, List<String> directives) throws IOException {
+        for (LocalNode node : nodes) {
+            node.require(directives);
+        }
         created.addAll(nodes.stream().filter(LocalNode::isNew).toList());
         String user = Users.DEFAULT.equals(access.user()) ? null : access.user();
         if (!created.isEmpty() && user != null && (access.password() == null || !Users.isName(user))) {
             throw new IOException("new nodes need a password for the user " + user + ", whose name has no blanks");
         }
         for (LocalNode node : created) {
-            node.configure(user, access.password());
+            node.configure(user, access.password(), directives);
         }
     }
 

@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -103,7 +104,7 @@ public final class LocalNode {
             throw new IOException("port " + address.port() + " is taken by another process");
         }
         if (isNew()) {
-            configure(null, null);
+            configure(null, null, List.of());
         }
         List<String> words = new ArrayList<>(ownSession());
         words.addAll(List.of(launcher.toString(), configuration().getFileName().toString()));
@@ -127,18 +128,34 @@ public final class LocalNode {
      *
      * @param user     a user with all rights beside the default user, with the same password; null for none
      * @param password what clients and replicas must know; null for none
+     * @param directives further lines, which override the usual ones
      */
-    void configure(@Nullable String user, @Nullable String password) throws IOException {
+    void configure(@Nullable String user, @Nullable String password, List<String> directives) throws IOException {
         Files.createDirectories(folder);
+        String text = firstConfiguration() + directives.stream().map(line -> line.strip() + "\n").collect(Collectors.joining());
         if (password == null) {
-            Files.writeString(configuration(), firstConfiguration());
+            Files.writeString(configuration(), text);
             return;
         }
         String quoted = quoted(password);
         Files.createFile(configuration(), PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         Files.writeString(configuration(),
-                firstConfiguration() + "requirepass " + quoted + "\nmasterauth " + quoted + "\n"
+                text + "requirepass " + quoted + "\nmasterauth " + quoted + "\n"
                         + (user == null ? "" : "user " + quoted(user) + " on " + quoted('>' + password) + " ~* &* +@all\n"));
+    }
+
+    /** Requires that the configuration has these lines, if there is one. */
+    void require(List<String> directives) throws IOException {
+        if (directives.isEmpty() || isNew()) {
+            return;
+        }
+        List<String> lines = new String(Files.readAllBytes(configuration()), StandardCharsets.UTF_8).lines().map(String::strip).toList();
+        for (String directive : directives) {
+            if (!lines.contains(directive.strip())) {
+                throw new IOException("node " + address + " exists already, without '" + directive + "': add this line to "
+                        + configuration() + " and to the files of the other nodes, and start the nodes anew");
+            }
+        }
     }
 
     private static String quoted(String text) {

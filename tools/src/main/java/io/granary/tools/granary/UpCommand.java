@@ -14,11 +14,13 @@ import io.granary.tools.cluster.Survey;
 import io.granary.tools.cluster.WayIn;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -35,6 +37,8 @@ final class UpCommand implements Callable<Integer> {
     private static final int ANSWER_MS_MAX = 5000;
     /** How long to wait for a piece of the data that are copied. */
     private static final int COPY_MS_MAX = 60_000;
+    /** The tool finds its nodes, their processes and their files by these. */
+    private static final Set<String> OWN_DIRECTIVES = Set.of("port", "dir", "logfile", "daemonize", "cluster-enabled", "cluster-config-file");
 
     @Option(names = "--nodes", paramLabel = "N",
             description = "how many nodes (default: those of the data folder, else " + LocalCluster.NODES + ")")
@@ -52,6 +56,10 @@ final class UpCommand implements Callable<Integer> {
     @Option(names = "--standalone-servers", paramLabel = "N",
             description = "how many servers for applications without cluster support, 1 to 4 (default: as many as before, else 1)")
     private @Nullable Integer standaloneServers;
+
+    @Option(names = "--directive", paramLabel = "LINE",
+            description = "a line for the configuration of new nodes, such as 'cluster-databases 16'; may be repeated")
+    private List<String> directives = new ArrayList<>();
 
     @Option(names = "--timeout", defaultValue = "60", paramLabel = "SECONDS",
             description = "how long to wait (default: ${DEFAULT-VALUE})")
@@ -83,6 +91,7 @@ final class UpCommand implements Callable<Integer> {
         Usage.require(spec, port == null || port >= 1 && port <= 55535, "--port must be in 1..55535");
         Usage.require(spec, replicas == null || replicas >= 0 && replicas <= 100, "--replicas must be in 0..100");
         Usage.require(spec, standaloneServers == null || standaloneServers >= 1 && standaloneServers <= 4, "--standalone-servers must be in 1..4");
+        directives.forEach(this::requireUsable);
         ClusterCopy copy = new ClusterCopy(data.path().resolve("copy"));
         if (source != null) {
             take(copy, source);
@@ -96,7 +105,7 @@ final class UpCommand implements Callable<Integer> {
         Deadline deadline = Deadline.inSeconds(timeoutSeconds);
         Access access = credentials.access(ANSWER_MS_MAX);
 
-        cluster.configure(access);
+        cluster.configure(access, directives);
         WayIn wayIn = new WayIn();
         if (rescue) {
             cluster.stop(deadline);
@@ -149,6 +158,14 @@ final class UpCommand implements Callable<Integer> {
         }
         screen.print(facts);
         return formed ? ExitCode.OK : ExitCode.UNHEALTHY;
+    }
+
+    private void requireUsable(String directive) {
+        String[] words = directive.strip().split("\\s", 2);
+        Usage.require(spec, words.length == 2 && directive.lines().count() == 1,
+                "--directive needs a name and a value in one line, such as 'maxmemory 1gb'");
+        String name = words[0].toLowerCase(Locale.ROOT);
+        Usage.require(spec, !OWN_DIRECTIVES.contains(name), "--directive cannot set " + name + ", which this command chooses");
     }
 
     /** Takes the data of the other cluster. The new cluster must not have data of its own. */

@@ -102,6 +102,24 @@ class LauncherTest {
 
     @Test
     @Tag("system")
+    void newNodesGetDirectivesAndOthersMustHaveThem() throws IOException {
+        int port = NodePorts.next();
+        String quorum = "cluster-write-quorum majority";
+        try {
+            JsonNode up = json("up", "--nodes", "1", "--port", Integer.toString(port), "--directive", quorum,
+                    "--directive", "cluster-linearizable-reads yes");
+            assertThat(up.path("ok").asBoolean()).as(up + Files.readString(errors)).isTrue();
+            assertThat(json("call", "127.0.0.1:" + port, "CONFIG", "GET", "cluster-linearizable-reads").toString()).contains("yes");
+
+            assertThat(json("up", "--directive", quorum).path("ok").asBoolean()).isTrue();
+            assertThat(json("up", "--directive", "cluster-databases 4").path("problem").asText()).contains("without 'cluster-databases 4'");
+        } finally {
+            json("down");
+        }
+    }
+
+    @Test
+    @Tag("system")
     void shutdownHasNoReplyIfItWorks() throws IOException {
         int port = NodePorts.next();
         try {

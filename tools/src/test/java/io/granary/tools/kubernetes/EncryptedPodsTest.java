@@ -31,7 +31,7 @@ class EncryptedPodsTest {
         Files.move(secret.resolve("node.key"), secret.resolve("tls.key"));
         Path repository = Path.of("").toAbsolutePath().getParent();
         Manifests manifests = Manifests.built(repository.resolve("deploy/kubernetes"));
-        manifests.configure("\n# include", "\ninclude");
+        manifests.configure("# include /etc/granary/tls.conf", "include /etc/granary/tls.conf");
         try (SimulatedKubernetes kubernetes = new SimulatedKubernetes(folder, repository, manifests, List.of(), secret)) {
             kubernetes.delete(0);
             String authority = secret.resolve("ca.crt").toString();
