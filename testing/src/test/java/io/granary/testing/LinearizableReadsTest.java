@@ -10,8 +10,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.exceptions.JedisConnectionException;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /** What clients read with {@code cluster-linearizable-reads} while the network is cut. */
@@ -68,7 +70,8 @@ class LinearizableReadsTest {
         assertThat(ask(old, "CONFIG", "SET", "cluster-allow-reads-when-down", "yes")).isEqualTo("OK");
 
         cluster.isolate(old);
-        await().atMost(TIMEOUT).until(() -> cluster.primaryOf(KEY) != old && ask(cluster.primaryOf(KEY), "SET", KEY, "new").equals("OK"));
+        await().atMost(TIMEOUT).until(() -> cluster.primaryOf(KEY) != old
+                && ask(cluster.primaryOf(KEY), "SET", KEY, "new").equals("OK"));
 
         assertThat(ask(old, "GET", KEY)).startsWith("TRYAGAIN");
         assertThat(ask(old, "KEYS", "*")).startsWith("TRYAGAIN");
@@ -76,6 +79,7 @@ class LinearizableReadsTest {
     }
 
     @Test
+    @Tag("system")
     void theStandalonePortShowsNoWriteThatTheReplicaLacks() {
         EmbeddedNode primary = primary();
         int port = StandaloneCutsTest.open(primary);
@@ -84,7 +88,7 @@ class LinearizableReadsTest {
             cluster.cut(primary, cluster.replicasOf(primary).getFirst());
 
             assertThatThrownBy(() -> client.set("k", "new")).hasMessageStartingWith("UNCONFIRMED");
-            assertThatThrownBy(() -> client.get("k")).hasMessageStartingWith("TRYAGAIN");
+            assertThatThrownBy(() -> client.get("k")).isInstanceOf(JedisConnectionException.class).hasMessageNotContaining("timed");
         }
     }
 
@@ -111,18 +115,21 @@ class LinearizableReadsTest {
     }
 
     @Test
+    @Tag("system")
     void aRedirectDoesNotShowADeletionThatTheReplicaLacks() {
         EmbeddedNode primary = primary();
-        assertThat(ask(primary, "SET", KEY, "1")).isEqualTo("OK");
-        assertThat(ask(primary, "CLUSTER", "SETSLOT", "0", "MIGRATING", otherPrimary().id().hex())).isEqualTo("OK");
+        String key = "b";
+        String slot = ask(primary, "CLUSTER", "KEYSLOT", key);
+        assertThat(ask(primary, "SET", key, "1")).isEqualTo("OK");
+        assertThat(ask(primary, "CLUSTER", "SETSLOT", slot, "MIGRATING", otherPrimary().id().hex())).isEqualTo("OK");
         cluster.cut(primary, cluster.replicasOf(primary).getFirst());
 
-        assertThat(ask(primary, "DEL", KEY)).startsWith("UNCONFIRMED");
-        assertThat(ask(primary, "GET", KEY)).startsWith("TRYAGAIN");
+        assertThat(ask(primary, "DEL", key)).startsWith("UNCONFIRMED");
+        assertThat(ask(primary, "GET", key)).startsWith("TRYAGAIN");
 
         cluster.heal();
-        await().atMost(TIMEOUT).until(() -> ask(primary, "GET", KEY).startsWith("ASK"));
-        assertThat(ask(primary, "CLUSTER", "SETSLOT", "0", "STABLE")).isEqualTo("OK");
+        await().atMost(TIMEOUT).until(() -> ask(primary, "GET", key).startsWith("ASK"));
+        assertThat(ask(primary, "CLUSTER", "SETSLOT", slot, "STABLE")).isEqualTo("OK");
     }
 
     @Test

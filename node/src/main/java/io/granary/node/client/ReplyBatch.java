@@ -123,6 +123,11 @@ public final class ReplyBatch {
         return confirms;
     }
 
+    /** Whether the lease was valid after the requests had arrived. Writes do not run otherwise. */
+    boolean hadLease() {
+        return writes || confirms && gate.holdsLease(term);
+    }
+
     /** Whether the requests have certainly changed nothing. */
     boolean isRepeatable() {
         return !writes && !effects;

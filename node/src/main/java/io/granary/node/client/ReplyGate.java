@@ -90,6 +90,11 @@ public final class ReplyGate {
         return isSafe(offset);
     }
 
+    /** Whether replicas have to confirm writes, and have not confirmed anything yet. */
+    public boolean awaitsFirstReplica() {
+        return atReplicas == 0;
+    }
+
     /** Whether the append-only file has the log up to an offset, or need not have it. */
     boolean isInFile(long offset) {
         return offset <= inFile || offset > endOfFile;
@@ -145,7 +150,21 @@ public final class ReplyGate {
         return reason == null ? new Verdict.Wait() : new Verdict.Refuse(reason);
     }
 
-    /** Lets the client wait for the lease, under which its requests have run in the given term; false if replies do not need it any more. */
+    /** Whether the lease of a term is valid now. */
+    boolean holdsLease(int term) {
+        return lease.remainingNanos() > 0 && term == lease.term();
+    }
+
+    /**
+     * As {@link #verdict(int, long)}. A planned failover confirms only replies whose requests had arrived while the lease was valid.
+     * Otherwise the successor may have been elected before, while this node was stalled, and have acknowledged other writes.
+     */
+    Verdict verdict(WithheldReplies replies) {
+        Verdict verdict = verdict(replies.term(), replies.offset());
+        return !replies.hadLease() && lease.isKept(replies.term()) ? new Verdict.Refuse(Unconfirmed.WITHOUT_LEASE) : verdict;
+    }
+
+    /** Lets the client wait for the lease, in whose term its requests have run; false if replies do not need it any more. */
     public boolean awaitsLease(ClientSession session, int term) {
         if (lease.verdict(term) != WriteLease.Verdict.WAIT || !lease.suspends(session)) {
             return false;

@@ -316,7 +316,7 @@ public final class Suspension {
             return true;
         }
         ReplyGate.Verdict verdict = withheld.needConfirmation()
-                ? answers.gate().verdict(withheld.term(), withheld.offset())
+                ? answers.gate().verdict(withheld)
                 : answers.gate().verdictOnReads(withheld.term(), withheld.offset());
         if (verdict instanceof ReplyGate.Verdict.Wait) {
             return false;
@@ -343,12 +343,14 @@ public final class Suspension {
     /**
      * Replaces each withheld reply by the error. If the client has turned off some replies, it could not tell which requests
      * the errors belong to, so its connection is closed instead. The connection of a client of the standalone server is also closed if
-     * the lease is lost: to this client, the server has failed. So is that of a reader with a cache, which may miss an invalidation.
+     * the lease is lost or a read is refused: to this client, the server has failed. So is that of a reader with a cache, which may miss
+     * an invalidation.
      */
     private void refuse(WithheldReplies refused, String error) {
         // after MULTI, a request that is sent again would only be queued
         boolean repeatable = refused.areRepeatable() && !session.transaction().open();
-        boolean failed = session.standalone() && error.equals(Unconfirmed.WITHOUT_LEASE) || repeatable && session.tracking() != null;
+        boolean failed = repeatable ? session.standalone() || session.tracking() != null
+                : session.standalone() && error.equals(Unconfirmed.WITHOUT_LEASE);
         if (session.replyMode() == ReplyMode.ON && !failed) {
             refused.refuse(writer, repeatable ? Unconfirmed.READ : error, session.statistics());
         } else {

@@ -18,6 +18,7 @@ final class WithheldReplies {
     private final List<ByteBuf> chunks = new ArrayList<>();
     private int replies;
     private boolean confirms;
+    private boolean hadLease;
     private boolean repeatable = true;
     private long offset;
 
@@ -32,6 +33,11 @@ final class WithheldReplies {
 
     boolean needConfirmation() {
         return confirms;
+    }
+
+    /** Whether the lease was valid after their requests had arrived. */
+    boolean hadLease() {
+        return hadLease;
     }
 
     /** Whether their requests have certainly changed nothing. */
@@ -56,6 +62,7 @@ final class WithheldReplies {
     void take(ReplyBuffer buffer, ByteBufAllocator allocator, ReplyBatch batch) {
         offset = Math.max(offset, batch.loggedTo());
         confirms |= batch.needsConfirmation();
+        hadLease |= batch.hadLease();
         repeatable &= batch.isRepeatable();
         buffer.drain(chunk -> chunks.add(right(chunk, allocator)));
         buffer.reuse();

@@ -4,8 +4,8 @@ import io.granary.node.system.Clock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Whether clients write or read linearizably, so that the write lease has to be renewed. The lease of an idle node rests until the next write. Used only on
- * the bus thread.
+ * Whether clients write or read linearizably, so that the write lease has to be renewed. The lease of an idle node rests until the next
+ * such request. Used only on the bus thread.
  */
 final class LeaseDemand {
 

@@ -27,7 +27,8 @@ import java.util.concurrent.locks.LockSupport;
  * <p>THE REPLY IS CURRENT. Another node can acknowledge a write to the slot in two ways. It is elected: the valid lease shows that this had
  * not happened when the request ran. Or this node hands over, to a replica or to the target of a move. Before that it pauses or holds its
  * writes, and linearizable reads wait with them ({@code Execution.barred}). A read that has passed this check had arrived before the
- * hand-over. So the last state of this node was current at some time between the request and its reply.
+ * hand-over. So the last state of this node was current at some time between the request and its reply. The successor of a planned
+ * failover confirms the replies that still wait, but only if the lease was valid after their requests had arrived.
  *
  * <p>REFUSALS. Replies that cannot be confirmed are replaced together. They become TRYAGAIN only if none of their requests had an effect
  * ({@link Unit#isRepeatable}), and UNCONFIRMED otherwise.
@@ -109,7 +110,11 @@ public final class ConfirmedReads {
 
     /** The end of the last change of a slot, or of any slot for {@link Router#NO_KEYS}. */
     public long endOf(int slot) {
-        return log.active() ? log.endOf(slot) : 0;
+        if (log.active()) {
+            return log.endOf(slot);
+        }
+        // A primary has no log before its first replica connects. That replica has all data when it acknowledges the first byte.
+        return gate.awaitsFirstReplica() && !condition.replica() ? 1 : 0;
     }
 
     /**
@@ -147,7 +152,7 @@ public final class ConfirmedReads {
             lease.request();
             ReplyGate.Verdict verdict = gate.verdict(term, end);
             if (!(verdict instanceof ReplyGate.Verdict.Wait)) {
-                return verdict instanceof ReplyGate.Verdict.Send;
+                return verdict instanceof ReplyGate.Verdict.Send && term == lease.term();
             }
             LockSupport.parkNanos(POLL_NANOS);
         }

@@ -261,8 +261,8 @@ final class ScriptCalls {
     }
 
     /**
-     * Refuses a slot that is being handed over. The script has waited only for the slot of its declared keys. A hold that begins later waits
-     * for the lock of the slot.
+     * Refuses a slot that is being handed over. The script has waited only for the slot of its declared keys. A hold that begins later
+     * waits for the lock of the slot.
      */
     private void requireNotHeld(int found) {
         NodeCondition condition = services.condition();

@@ -187,6 +187,16 @@ class ConfirmedReadsTest {
     }
 
     @Test
+    void aPrimaryWithoutALogWaitsForItsFirstReplica() {
+        log.free("c".repeat(40));
+        writeUnconfirmed("SET a 1");
+        assertThat(client.send("GET a\r\n")).isEmpty();
+
+        loop.gate.atReplicas(1);
+        assertThat(client.received()).isEqualTo(ONE);
+    }
+
+    @Test
     void aQuorumThatIsTurnedOnCoversEarlierWrites() {
         log.confirmed(false);
         writeUnconfirmed("SET a 1");
@@ -222,6 +232,21 @@ class ConfirmedReadsTest {
         assertThat(client.send("GET a\r\nPING\r\nMULTI\r\nGET a\r\nEXEC\r\n")).isEmpty();
         loop.lease.lost();
         assertThat(client.received()).isEqualTo(TRYAGAIN.repeat(5));
+    }
+
+    /** Without the lease, the successor may have been elected long before the hand-over. */
+    @Test
+    void aPlannedFailoverConfirmsOnlyReadsThatHadTheLease() {
+        Peer late = loop.connect();
+        writeUnconfirmed("SET a 1");
+        assertThat(client.send("GET a\r\n")).isEmpty();
+        endLease();
+        assertThat(late.send("GET a\r\n")).isEmpty();
+
+        loop.lease.handedOver();
+        loop.lease.settled(true);
+        assertThat(client.received()).isEqualTo(ONE);
+        assertThat(late.received()).isEqualTo(TRYAGAIN);
     }
 
     @Test

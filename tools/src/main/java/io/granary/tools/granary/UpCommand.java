@@ -38,7 +38,8 @@ final class UpCommand implements Callable<Integer> {
     /** How long to wait for a piece of the data that are copied. */
     private static final int COPY_MS_MAX = 60_000;
     /** The tool finds its nodes, their processes and their files by these. */
-    private static final Set<String> OWN_DIRECTIVES = Set.of("port", "dir", "logfile", "daemonize", "cluster-enabled", "cluster-config-file");
+    private static final Set<String> OWN_DIRECTIVES = Set.of(
+            "port", "dir", "logfile", "daemonize", "cluster-enabled", "cluster-config-file");
 
     @Option(names = "--nodes", paramLabel = "N",
             description = "how many nodes (default: those of the data folder, else " + LocalCluster.NODES + ")")

@@ -72,8 +72,8 @@ public final class Replicas {
         acknowledgements = new Acknowledgements(links::replicas, history::offset, requests, this::wake, clock);
         good = new GoodReplicas(links::replicas, settings, condition);
         quorum = new WriteQuorumGate(
-                parts.view(), parts.before(), links::replicas, requests, new QuorumQuestions(requests, this::ask, clock), history, condition,
-                parts.gate(), good, new EndedProcesses(new SourceAddress(configuration)), clock, log, configuration);
+                parts.view(), parts.before(), links::replicas, requests, new QuorumQuestions(requests, this::ask, clock),
+                history, condition, parts.gate(), good, new EndedProcesses(new SourceAddress(configuration)), clock, log, configuration);
         backlog = new Backlog(history, links, settings, keyspace, condition, ids, clock, log);
         partialSyncs = new PartialSyncs(history, log);
         fullSyncs = new FullSyncs(this, snapshots, ids);

@@ -189,7 +189,8 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     /** Refuses writes if the replicas for which they would wait cannot be reached. */
     private void complain() {
         long patienceNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(PATIENCE_MS_LEAST, patienceMs.value()));
-        if (quorum.reached() >= stream.offset()) {
+        // without a log, replies wait for its first byte
+        if (quorum.reached() >= Math.max(1, stream.offset())) {
             stuck = false;
             lacks(false);
         } else if (!stuck) {
