@@ -21,7 +21,7 @@ class EffectsOfCommandsTest {
 
     private static final long NOW_MS = 2_000_000_000_000L;
 
-    /** One behind the other, from an empty keyspace on; the request, and what repeats it. Key {@code old} has expired. */
+    /** In this order, from an empty keyspace on; the request, and what repeats it. Key {@code old} has expired. */
     private static final String STRINGS = """
             GET a                          ->
             SET a 1                        -> SET a 1

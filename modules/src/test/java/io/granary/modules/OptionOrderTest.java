@@ -56,7 +56,7 @@ class OptionOrderTest {
                 .filter(command -> !FIXED.contains(command.fullName())).toList();
     }
 
-    /** The place of an option with another one behind it, or -1. */
+    /** The place of an option with another one after it, or -1. */
     private static int neighbours(List<Part> parts, Random random) {
         int[] places = IntStream.range(0, parts.size() - 1).filter(i -> isOption(parts.get(i)) && isOption(parts.get(i + 1))).toArray();
         return places.length == 0 ? -1 : places[random.nextInt(places.length)];

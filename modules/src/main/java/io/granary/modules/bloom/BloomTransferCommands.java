@@ -133,7 +133,7 @@ public final class BloomTransferCommands {
         return capacity;
     }
 
-    // -- BF.SCANDUMP and BF.LOADCHUNK: the header has iterator 1; that of other chunks is the position behind them, plus 1
+    // -- BF.SCANDUMP and BF.LOADCHUNK: the header has iterator 1; that of other chunks is the position after them, plus 1
 
     private static void scandump(SlotCall call) {
         BloomValue value = BloomValue.of(call, call.lookupRead(1));

@@ -122,7 +122,7 @@ public final class ChainHeader {
 
     /**
      * The number of bytes from a position to the end of the filter there. Positions count the bits of all filters, without the
-     * header. The result is 0 behind the last filter.
+     * header. The result is 0 after the last filter.
      */
     public long leftInFilter(long position) {
         long end = 0;

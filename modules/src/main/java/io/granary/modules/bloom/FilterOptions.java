@@ -128,7 +128,7 @@ final class FilterOptions {
         return options;
     }
 
-    /** Reads an option. Returns the position behind it. */
+    /** Reads an option. Returns the position after it. */
     private int readOption(SlotCall call, int word) {
         switch (letter(call, word, 0)) {
             case 'i' -> items = word + 1;
@@ -172,7 +172,7 @@ final class FilterOptions {
         }
     }
 
-    /** A letter of an argument in lower case; 0 behind its end. */
+    /** A letter of an argument in lower case; 0 after its end. */
     private static char letter(SlotCall call, int argument, int index) {
         String start = call.request().toText(argument, index + 1);
         return index < start.length() ? Character.toLowerCase(start.charAt(index)) : 0;

@@ -128,8 +128,8 @@ public final class JsonArrayCommands {
             return count;
         }
         edit.enter(at);
-        long behind = empty ? document.first(at) : document.element(at, last + 1);
-        edit.remove(behind, document.end(at) - behind, empty ? count : count - last - 1);
+        long tail = empty ? document.first(at) : document.element(at, last + 1);
+        edit.remove(tail, document.end(at) - tail, empty ? count : count - last - 1);
         if (!empty && first > 0) {
             long begin = document.first(at);
             edit.remove(begin, document.element(at, first) - begin, first);

@@ -73,7 +73,7 @@ public final class JsonReadCommands {
 
     // -- JSON.GET
 
-    /** The arguments of JSON.GET behind the key. */
+    /** The arguments of JSON.GET after the key. */
     private static final class GetOptions {
 
         private final List<Integer> pathArguments = new ArrayList<>(1);

@@ -52,7 +52,7 @@ public final class AggregateCommands {
         execute(call, SearchCommand.QUERY);
     }
 
-    /** @param text the argument with the query; the options stand behind it */
+    /** @param text the argument with the query; the options follow it */
     static void execute(SlotCall call, int text) {
         Progress progress = call.progress();
         AggregateRequest begun = begun(call, progress);

@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The two searches of FT.HYBRID, how their results are merged, and the steps behind them. */
+/** The two searches of FT.HYBRID, how their results are merged, and the steps after them. */
 final class HybridOptions {
 
     private static final int NEAREST_DEFAULT = 10;
     private static final int ROWS_DEFAULT = 10;
     private static final String YIELD_SCORE_AS = "YIELD_SCORE_AS";
 
-    /** The query behind SEARCH, with the options of all queries. */
+    /** The query after SEARCH, with the options of all queries. */
     String text = "";
     final SearchOptions query = new SearchOptions();
     @Nullable String textScoreName;
@@ -151,8 +151,8 @@ final class HybridOptions {
     }
 
     /**
-     * The steps behind the searches. Without LOAD, a row has the key and the score. As in FT.SEARCH, a LIMIT before SORTBY counts the sorted rows,
-     * and there are ten rows without LIMIT.
+     * The steps after the searches. Without LOAD, a row has the key and the score. As in FT.SEARCH, a LIMIT before SORTBY counts the sorted
+     * rows, and there are ten rows without LIMIT.
      */
     List<Step> steps() {
         List<Step> all = new ArrayList<>();

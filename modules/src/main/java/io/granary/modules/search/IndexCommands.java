@@ -32,7 +32,7 @@ public final class IndexCommands {
 
     /** The name of an index decides the slot of a request, but is no key. */
     static final KeySpec NAME = KeySpec.range(1, 0, 1, KeyFlag.NOT_KEY);
-    private static final KeySpec NAME_BEHIND_ALIAS = KeySpec.range(2, 0, 1, KeyFlag.NOT_KEY);
+    private static final KeySpec NAME_AFTER_ALIAS = KeySpec.range(2, 0, 1, KeyFlag.NOT_KEY);
 
     static final String UNKNOWN = "Unknown index name";
     static final String UNKNOWN_TO_DROP = "Unknown Index name";
@@ -56,11 +56,11 @@ public final class IndexCommands {
         Command.of("FT.ALIASADD", "alias:string index:string", SearchAccess.anywhere((SlotCall call) -> alias(call, false)))
                 .doc("1.0.0", "O(1)", "Adds an alias to an index.")
                 .flags(WRITE, DENYOOM)
-                .keySpec(NAME_BEHIND_ALIAS),
+                .keySpec(NAME_AFTER_ALIAS),
         Command.of("FT.ALIASUPDATE", "alias:string index:string", SearchAccess.anywhere((SlotCall call) -> alias(call, true)))
                 .doc("1.0.0", "O(1)", "Adds an alias to an index, and removes it from its former index.")
                 .flags(WRITE, DENYOOM)
-                .keySpec(NAME_BEHIND_ALIAS),
+                .keySpec(NAME_AFTER_ALIAS),
         Command.of("FT.ALIASDEL", "alias:string", SearchAccess.anywhere(IndexCommands::deleteAlias))
                 .doc("1.0.0", "O(1)", "Deletes an alias of an index.")
                 .flags(WRITE)

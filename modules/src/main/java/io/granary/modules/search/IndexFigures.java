@@ -11,7 +11,7 @@ import java.util.List;
 /**
  * What FT.INFO tells of an index beside its definition.
  *
- * @param end the number behind that of the last document
+ * @param end the number after that of the last document
  * @param scannedShare which part of the keys that were there before the index it has read
  * @param failures first those of all fields, then those of each field of the schema
  */

@@ -192,7 +192,7 @@ public final class MergedAggregations implements AutoCloseable {
         }
     }
 
-    /** Reads what the rows of a node have: the entries behind the first one. */
+    /** Reads what the rows of a node have: the entries after the first one. */
     static NeededFields needed(List<Frame> items) {
         return new NeededFields(ValueFrames.names(items.get(1)), ValueFrames.names(items.get(2)), ValueFrames.number(items.get(3)) != 0);
     }

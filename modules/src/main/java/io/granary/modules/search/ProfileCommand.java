@@ -19,8 +19,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * FT.PROFILE: runs a search, and tells how long its last step took and how many documents each part of its query finds. RESP2: {@code [reply, profile]}; RESP3:
- * the reply with one more entry.
+ * FT.PROFILE: runs a search, and tells how long its last step took and how many documents each part of its query finds. RESP2: {@code
+ * [reply, profile]}; RESP3: the reply with one more entry.
  */
 public final class ProfileCommand {
 
@@ -84,7 +84,7 @@ public final class ProfileCommand {
         }
     }
 
-    /** Changes the header of the map behind the mark, so that one more entry can follow. */
+    /** Changes the header of the map after the mark, so that one more entry can follow. */
     private static void addEntry(ReplyWriter reply, long mark) {
         ReplyBuffer buffer = reply.buffer();
         try (NativeBytes entries = new NativeBytes()) {

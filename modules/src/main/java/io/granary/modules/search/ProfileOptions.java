@@ -9,7 +9,7 @@ import io.granary.slots.command.CommandException;
  *
  * @param aggregates whether it runs FT.AGGREGATE, not FT.SEARCH
  * @param limited whether the reply has no parts of the query
- * @param text the argument with the query; its options stand behind it
+ * @param text the argument with the query; its options follow it
  * @param query the options of the query
  */
 record ProfileOptions(boolean aggregates, boolean limited, int text, SearchOptions query) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class SearchAccess {
 
     /** How long FT.INFO waits for an index that still reads the keys which were there before it. */
-    private static final long INFO_PATIENCE_MS = 500;
+    private static final long INFO_TIMEOUT_MS = 500;
 
     /** A command that waits until the index has all writes. It begins again in each step. */
     private record CatchingUp(long sinceMs) implements Progress {}
@@ -70,14 +70,14 @@ final class SearchAccess {
 
     /** As {@link #upToDate}, but returns an index that is not complete if this takes long. */
     static Index soonUpToDate(SlotCall call, int argument, String refusal) {
-        return upToDate(call, argument, refusal, INFO_PATIENCE_MS);
+        return upToDate(call, argument, refusal, INFO_TIMEOUT_MS);
     }
 
-    private static Index upToDate(SlotCall call, int argument, String refusal, long patienceMs) {
+    private static Index upToDate(SlotCall call, int argument, String refusal, long timeoutMs) {
         find(call, argument, refusal);
         Indexes indexes = indexes(call);
-        long sinceMs = patienceMs < Long.MAX_VALUE && call.progress() instanceof CatchingUp earlier ? earlier.sinceMs : call.nowMs();
-        while (indexes != null && call.nowMs() - sinceMs <= patienceMs && indexes.catchUpForSearch()) {
+        long sinceMs = timeoutMs < Long.MAX_VALUE && call.progress() instanceof CatchingUp earlier ? earlier.sinceMs : call.nowMs();
+        while (indexes != null && call.nowMs() - sinceMs <= timeoutMs && indexes.catchUpForSearch()) {
             call.pause(new CatchingUp(sinceMs));
         }
         return find(call, argument, refusal);

@@ -71,7 +71,7 @@ public final class SearchCommand {
         execute(call, QUERY);
     }
 
-    /** @param text the argument with the query; the options stand behind it */
+    /** @param text the argument with the query; the options follow it */
     static void execute(SlotCall call, int text) {
         Progress progress = call.progress();
         if (progress instanceof Paused paused && SearchAccess.has(call, paused.search.index())) {

@@ -97,8 +97,8 @@ public final class SpellCheckCommand implements Progress {
     // -- for indexes on several nodes
 
     /**
-     * Writes for the node that merges the replies the number of documents here, and each word of the query. Behind a word that no document here has are the
-     * similar words with the number of their documents: {@link MergedSpellCheck} reads this.
+     * Writes for the node that merges the replies the number of documents here, and each word of the query. After a word that no document
+     * here has are the similar words with the number of their documents: {@link MergedSpellCheck} reads this.
      */
     static void writePart(SlotCall call, Index index, SlotSet slots) {
         SpellCheckOptions options = SpellCheckOptions.parse(call.request(), _ -> List.of());

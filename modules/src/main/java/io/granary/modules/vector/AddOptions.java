@@ -15,7 +15,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** The options behind the element of VADD. */
+/** The options after the element of VADD. */
 final class AddOptions {
 
     private static final int CANDIDATES_DEFAULT = 200;
@@ -60,7 +60,7 @@ final class AddOptions {
     // -- links in the replication stream
 
     /**
-     * Adds the request to the effects of the call, with the links that the element has got. They stand in a last argument, behind the
+     * Adds the request to the effects of the call, with the links that the element has got. They stand in a last argument, after the
      * name of the quantisation and a NUL. Redis takes this for the name alone, because it reads options as C strings. So it can still
      * read the append-only file.
      */

@@ -13,7 +13,7 @@ import io.granary.slots.packed.DoubleParser;
  * A vector in the arguments of a command: {@code FP32 blob} or {@code VALUES n v1 .. vn}.
  *
  * @param components all of them are finite
- * @param next the argument behind the vector
+ * @param next the argument after the vector
  */
 record InputVector(float[] components, int next) {
 

@@ -98,7 +98,7 @@ public final class VectorNameCommands {
         call.reply().arrayBefore(mark, replied);
     }
 
-    /** A bound is {@code -}, {@code +}, or a name behind a bracket, which includes it, or a parenthesis. */
+    /** A bound is {@code -}, {@code +}, or a name after a bracket, which includes it, or a parenthesis. */
     private static void requireBound(SlotCall call, int argument, String refusal) {
         boolean open = call.is(argument, "-") || call.is(argument, "+");
         if (!open && (call.request().length(argument) < 2 || !isIncluded(call.request(), argument) && first(call.request(), argument) != '(')) {

@@ -107,7 +107,7 @@ class RepeatedLinksTest {
 
     /** The option that Redis reads ends at the NUL. */
     @Test
-    void theLinksStandBehindAnOptionThatRedisKnows() {
+    void theLinksFollowAnOptionThatRedisKnows() {
         change("VADD v VALUES 2 1 0 a BIN");
         List<byte[]> told = change("VADD v VALUES 2 1 1 b BIN").getFirst();
         assertThat(new String(told.getLast(), StandardCharsets.ISO_8859_1)).startsWith("BIN\0");

@@ -17,12 +17,12 @@ public final class BufferedDocument extends EditableDocument {
     @Override
     public void replace(long at, long removed, MemorySegment from, long offset, long added) {
         long length = bytes.length();
-        long behind = length - at - removed;
+        long tailBytes = length - at - removed;
         MemorySegment memory = bytes.segment();
         if (added > removed) {
             memory = bytes.resize(length + added - removed);
         }
-        MemorySegment.copy(memory, at + removed, memory, at + added, behind);
+        MemorySegment.copy(memory, at + removed, memory, at + added, tailBytes);
         MemorySegment.copy(from, offset, memory, at, added);
         bytes.resize(length + added - removed);
         document.at(bytes);

@@ -139,7 +139,7 @@ public final class Document {
         return (int) size(array + 1 + Integer.BYTES);
     }
 
-    /** The position of an element, or that behind the array. */
+    /** The position of an element, or that after the array. */
     private long shortElement(long array, long index) {
         long at = array + Form.LONG_HEADER_BYTES + index * Integer.BYTES;
         long count = count(array);
@@ -196,7 +196,7 @@ public final class Document {
         return type;
     }
 
-    /** The position behind a value. A loop over an array ends when the position behind an element is that behind the array. */
+    /** The position after a value. A loop over an array ends when the position after an element is that after the array. */
     public long end(long at) {
         if (isShort(at)) {
             return ShortNumbers.next(at);

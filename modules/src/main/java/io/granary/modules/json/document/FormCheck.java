@@ -22,7 +22,7 @@ public final class FormCheck {
         return new FormCheck(document).value(0, document.length(), 0) == document.length();
     }
 
-    /** The position behind a valid value that ends before a position, or -1. */
+    /** The position after a valid value that ends before a position, or -1. */
     private long value(long at, long limit, int depth) {
         if (!document.isWithin(at, limit)) {
             return -1;

@@ -23,7 +23,7 @@ final class Numbers {
     /** Digits times a power of ten up to this exponent have only one rounding, so the product is the nearest double. */
     private static final int EXACT_EXPONENT_MAX = 22;
 
-    /** Numbers are written in full if their point is at most this many places behind the first digit, ... */
+    /** Numbers are written in full if their point is at most this many places after the first digit, ... */
     private static final int FULL_PLACES_MAX = 16;
 
     /** ... or at most this many places before it. */
@@ -73,7 +73,7 @@ final class Numbers {
         }
     }
 
-    /** Writes the text of a double. Returns the position behind it. */
+    /** Writes the text of a double. Returns the position after it. */
     static long write(double value, MemorySegment into, long at) {
         if (value == 0) {
             return write(1 / value < 0 ? "-0.0" : "0.0", into, at);
@@ -90,7 +90,7 @@ final class Numbers {
         return at + bytes.length;
     }
 
-    /** Writes the text of digits times ten to the power of an exponent. Returns the position behind it. */
+    /** Writes the text of digits times ten to the power of an exponent. Returns the position after it. */
     static long write(long digits, int exponent, MemorySegment into, long at) {
         long next = at;
         if (digits < 0) {
@@ -121,7 +121,7 @@ final class Numbers {
         return write(Integer.toString(point - 1), into, next);
     }
 
-    /** Writes the text of an integer. Returns the position behind it. */
+    /** Writes the text of an integer. Returns the position after it. */
     static long write(long integer, MemorySegment into, long at) {
         if (integer == Long.MIN_VALUE) {
             return write(Long.toString(integer), into, at);
@@ -150,7 +150,7 @@ final class Numbers {
         return at + count;
     }
 
-    /** Writes digits with a point behind the first {@code point} of them. */
+    /** Writes digits with a point after the first {@code point} of them. */
     private static long digitsWithPoint(long number, int count, int point, MemorySegment into, long at) {
         digits(number, count, into, at + 1);
         for (int i = 0; i < point; i++) {

@@ -8,9 +8,9 @@ import java.lang.foreign.MemorySegment;
 /**
  * Arrays in which each number takes four bytes, such as vectors. All numbers keep their exact value and text.
  *
- * <p>There are two kinds. Programs that calculate with floats either print each float with few digits, such as 0.012345679, or first convert it to a
- * double, such as 0.012345679104328156. The first become decimals: digits below {@link #DIGITS_END}, a sign, and one of {@value #EXPONENTS}
- * successive exponents of ten, the lowest of which is in the header. The second become floats.
+ * <p>There are two kinds. Programs that calculate with floats either print each float with few digits, such as 0.012345679, or first
+ * convert it to a double, such as 0.012345679104328156. The first become decimals: digits below {@link #DIGITS_END}, a sign, and one of
+ * {@value #EXPONENTS} successive exponents of ten, the lowest of which is in the header. The second become floats.
  *
  * <pre>
  * decimal   ((exponent - lowest exponent) * 2 + sign) * DIGITS_END + digits
@@ -54,11 +54,11 @@ final class ShortNumbers {
     // -- positions
 
     /**
-     * The position of an element within a document. A byte of it does not tell its type, so the position does: it has a bit that no other position
-     * has, the kind, the number of elements behind it, and in the lower half where it begins.
+     * The position of an element within a document. A byte of it does not tell its type, so the position does: it has a bit that no other
+     * position has, the kind, the number of elements after it, and in the lower half where it begins.
      */
-    static long position(long at, int kind, long behind) {
-        return IS_SHORT | (kind & 0xFFL) << KIND_SHIFT | behind << Integer.SIZE | at;
+    static long position(long at, int kind, long following) {
+        return IS_SHORT | (kind & 0xFFL) << KIND_SHIFT | following << Integer.SIZE | at;
     }
 
     static boolean isPosition(long at) {
@@ -74,7 +74,7 @@ final class ShortNumbers {
         return (byte) (position >>> KIND_SHIFT);
     }
 
-    /** The position behind an element: that of the next one, or the usual one behind the array. */
+    /** The position after an element: that of the next one, or the usual one after the array. */
     static long next(long position) {
         return (position >>> Integer.SIZE & COUNT_MAX - 1) == 0 ? place(position) + Integer.BYTES : position - (1L << Integer.SIZE) + Integer.BYTES;
     }
@@ -82,8 +82,8 @@ final class ShortNumbers {
     // -- writing
 
     /**
-     * Writes the elements of an array behind a string, four bytes each. Returns their kind, or 0 if this is not possible; the string then may have
-     * more bytes.
+     * Writes the elements of an array at the end of a string, four bytes each. Returns their kind, or 0 if this is not possible; the string
+     * then may have more bytes.
      *
      * @param array selects the string
      * @param first where the elements begin; they end with the string

@@ -102,7 +102,7 @@ public final class TextParser {
         return at < end ? text.get(BYTE, at) & 0xFF : END;
     }
 
-    /** Skips white space; returns the byte behind it without reading it, or END. */
+    /** Skips white space; returns the byte after it without reading it, or END. */
     private int next() {
         for (; at < end; at++) {
             int next = text.get(BYTE, at);
@@ -289,17 +289,17 @@ public final class TextParser {
         long digits = 0;
         int count = 0;
         int exponent = 0;
-        boolean behindPoint = false;
+        boolean afterPoint = false;
         long i = first;
         boolean negative = text.get(BYTE, i) == '-';
         for (i += negative ? 1 : 0; i < at && count <= Numbers.DIGITS_MAX; i++) {
             int next = text.get(BYTE, i);
             if (next == '.') {
-                behindPoint = true;
+                afterPoint = true;
             } else if (isDigit(next)) {
                 digits = digits * 10 + next - '0';
                 count += digits == 0 ? 0 : 1;
-                exponent -= behindPoint ? 1 : 0;
+                exponent -= afterPoint ? 1 : 0;
             } else {
                 break;
             }

@@ -100,7 +100,7 @@ public final class TextWriter {
 
     // -- values
 
-    /** Writes the value at a position. Returns the position behind the value. */
+    /** Writes the value at a position. Returns the position after the value. */
     public long write(Document document, long at) {
         switch (document.type(at)) {
             case NULL -> word("null");

@@ -2,7 +2,9 @@ package io.granary.modules.json.document;
 
 import io.granary.slots.packed.NativeBytes;
 
-/** Copies documents, and gives arrays of numbers another form: the usual one, which all nodes know and commands can change, or a short one. */
+/**
+ * Copies documents, and gives arrays of numbers another form: the usual one, which all nodes know and commands can change, or a short one.
+ */
 public final class ValueCopy {
 
     private final Document from;
@@ -40,7 +42,7 @@ public final class ValueCopy {
         return false;
     }
 
-    /** Returns the position behind the value. */
+    /** Returns the position after the value. */
     private long copy(long at) {
         JsonType type = from.type(at);
         if (!type.isContainer()) {

@@ -7,7 +7,7 @@ import java.util.Arrays;
 /**
  * The values that a path has selected in a document, in the order of the path, and the arrays and objects around them.
  *
- * <p>Commands change several values of one document from the last to the first. A change moves only what lies behind it, and what
+ * <p>Commands change several values of one document from the last to the first. A change moves only what lies after it, and what
  * lies in a container whose header grows. Therefore {@link #select} finds a value by its distances from the beginnings of the
  * contents around it: these do not change.
  */

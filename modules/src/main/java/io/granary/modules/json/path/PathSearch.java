@@ -130,7 +130,7 @@ public final class PathSearch {
         return matches;
     }
 
-    /** Applies the steps from one on to a value, which begins at {@code start} or, if it is a member, behind its name there. */
+    /** Applies the steps from one on to a value, which begins at {@code start} or, if it is a member, after its name there. */
     private void visit(int step, long start, long at) {
         if (++shared.visits > VISITS_MAX) {
             throw TOO_MANY_VISITS;

@@ -59,7 +59,7 @@ final class TextFunctions {
         return Value.of(text.substring((int) start, (int) (start + length)));
     }
 
-    /** How often a text contains another one. The empty text is before and behind each byte. */
+    /** How often a text contains another one. The empty text is before and after each byte. */
     private static int occurrences(String text, String part) {
         if (part.isEmpty()) {
             return text.length() + 1;

@@ -17,11 +17,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The definitions of the indexes of one store, as they are stored: a reserved hash with a field for each index and each alias. So they reach
- * replicas, files and new owners of the slot like all data, and FLUSHALL removes them.
+ * The definitions of the indexes of one store, as they are stored: a reserved hash with a field for each index and each alias. So they
+ * reach replicas, files and new owners of the slot like all data, and FLUSHALL removes them.
  *
  * <pre>
- * index:NAME      the arguments of FT.CREATE behind the name, each as LENGTH:ARGUMENT,
+ * index:NAME      the arguments of FT.CREATE after the name, each as LENGTH:ARGUMENT,
  * alias:NAME      the name of the index
  * synonyms:NAME   the synonyms of an index: group, word, group, word .. in the same form
  * </pre>
@@ -89,12 +89,14 @@ public record Catalog(Map<String, Definition> indexes, Map<String, String> alias
         return key(keyspace, store) + ":" + name;
     }
 
-    /** The name of the hash whose fields are the names of all dictionaries. No dictionary has this name, because theirs begin with a colon. */
+    /**
+     * The name of the hash whose fields are the names of all dictionaries. No dictionary has this name, because theirs begin with a colon.
+     */
     public static String dictionaryNamesKey(Keyspace keyspace, SlotStore store) {
         return key(keyspace, store).replaceFirst(ReservedKeys.INDEXES, DICTIONARY_NAMES);
     }
 
-    /** Encodes a list, such as the arguments of FT.CREATE behind the name. */
+    /** Encodes a list, such as the arguments of FT.CREATE after the name. */
     public static String encode(List<String> arguments) {
         StringBuilder text = new StringBuilder();
         for (String argument : arguments) {

@@ -87,7 +87,7 @@ final class DocumentTable {
         return end - count - freed;
     }
 
-    /** The number behind that of the last document. */
+    /** The number after that of the last document. */
     int end() {
         return end;
     }

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One index. Its documents have increasing numbers: a key that changes becomes a new document, and the old one is gone. So the
- * order of the numbers is that of the latest writes. Only a change of numbers leaves a key its document. A {@link Sweep} frees what is left of
- * documents that are gone.
+ * order of the numbers is that of the latest writes. Only a change of numbers leaves a key its document. A {@link Sweep} frees what is left
+ * of documents that are gone.
  *
  * <p>{@link KeyUpdates} brings the documents up to date, {@link DocumentTable} has their keys, and {@link FieldIndexes} their fields.
  */
@@ -224,7 +224,7 @@ public final class Index implements AutoCloseable {
         return documents.count();
     }
 
-    /** The number behind that of the last document. */
+    /** The number after that of the last document. */
     public int end() {
         return documents.end();
     }
@@ -288,7 +288,7 @@ public final class Index implements AutoCloseable {
     }
 
     /**
-     * Adds documents of the index that this one will replace, from one on, in their order. Returns the number behind the last one, or {@link
+     * Adds documents of the index that this one will replace, from one on, in their order. Returns the number after the last one, or {@link
      * DocumentSet#END} at the end.
      *
      * @param leftOut the keys that come later
@@ -300,7 +300,7 @@ public final class Index implements AutoCloseable {
             if (!leftOut.test(key)) {
                 update(key, nowMs);
                 if (document(key) < 0) {
-                    // the key is gone, so the other index must not leave its vectors behind
+                    // the key is gone, so the other index must not keep its vectors
                     other.update(key, nowMs);
                 }
             }

@@ -18,7 +18,7 @@ final class QueryText {
     /** Marks that have a meaning of their own. */
     private static final String OPERATORS = "\"$%()*-:;@[]{}~|";
 
-    /** Marks behind the name of a field. Others may belong to the name, as in {@code metadata.id}. */
+    /** Marks after the name of a field. Others may belong to the name, as in {@code metadata.id}. */
     private static final String NAME_ENDS = " \t\n\u000b\f\r:|=!<>(){}[]\"@$%*;~,";
 
     /** The most bytes of a query. */
@@ -27,7 +27,7 @@ final class QueryText {
     /** The most words, tags and numbers of a query. Each needs memory in the heap. */
     static final int WORDS_MAX = 1 << 16;
 
-    /** Marks behind numbers and other values. */
+    /** Marks after numbers and other values. */
     private static final String VALUE_ENDS = " \t\n\u000b\f\r,;()[]{}|";
 
     private final String text;
@@ -57,7 +57,7 @@ final class QueryText {
         return at >= text.length();
     }
 
-    /** The character at a distance from the place, or 0 behind the end. */
+    /** The character at a distance from the place, or 0 after the end. */
     char next(int distance) {
         return at + distance < text.length() ? text.charAt(at + distance) : 0;
     }
@@ -222,7 +222,7 @@ final class QueryText {
 
     // -- parameters
 
-    /** The value of the parameter whose name comes next, behind its dollar sign. */
+    /** The value of the parameter whose name comes next, after its dollar sign. */
     String parameter() {
         expect("$");
         count();

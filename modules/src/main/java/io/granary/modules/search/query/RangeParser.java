@@ -36,7 +36,7 @@ final class RangeParser {
         return new Query.NumericRange(field, number, true, number, true);
     }
 
-    /** What stands behind an opening bracket: {@code 5]}, {@code (5 10]} or {@code 2.34 48.86 5 km]}. */
+    /** What follows an opening bracket: {@code 5]}, {@code (5 10]} or {@code 2.34 48.86 5 km]}. */
     static Query range(String field, QueryText text) {
         boolean excludesMin = text.accept("(");
         double min = text.number();
@@ -55,7 +55,7 @@ final class RangeParser {
         return circle;
     }
 
-    /** Skips the space behind a value, and the closing bracket if it comes next. */
+    /** Skips the space after a value, and the closing bracket if it comes next. */
     private static boolean isLast(QueryText text) {
         text.skipSpaces();
         text.accept(",");

@@ -10,7 +10,7 @@ final class VectorParser {
 
     private VectorParser() {}
 
-    /** What stands behind {@code [VECTOR_RANGE}: a radius and a vector. */
+    /** What follows {@code [VECTOR_RANGE}: a radius and a vector. */
     static Query range(String field, QueryText text) {
         double radius = text.number();
         if (!(radius >= 0)) {

@@ -10,8 +10,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request of FT.AGGREGATE or FT.HYBRID. Its reply consists of one part, or of several parts with a cursor. Each part is written in steps, between which
- * other clients are served.
+ * A request of FT.AGGREGATE or FT.HYBRID. Its reply consists of one part, or of several parts with a cursor. Each part is written in steps,
+ * between which other clients are served.
  */
 public final class Aggregation implements AutoCloseable {
 
@@ -111,7 +111,7 @@ public final class Aggregation implements AutoCloseable {
         }
     }
 
-    /** Moves the rows behind the mark to those of earlier steps. */
+    /** Moves the rows after the mark to those of earlier steps. */
     private void keep(ReplyWriter reply, long mark) {
         NativeBytes kept = earlier == null ? NativeBytes.shared() : earlier;
         earlier = kept;

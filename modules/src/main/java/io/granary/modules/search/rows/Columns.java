@@ -5,7 +5,7 @@ import io.granary.slots.command.CommandException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The names of the fields that rows have behind a step. */
+/** The names of the fields that rows have after a step. */
 final class Columns {
 
     /** A request with more fields is refused. */

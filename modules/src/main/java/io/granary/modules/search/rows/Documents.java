@@ -14,7 +14,7 @@ public interface Documents {
     /** The name of the field with a document's score. */
     String SCORE = "__score";
 
-    /** What {@link #next} returns behind the last document. */
+    /** What {@link #next} returns after the last document. */
     int END = -1;
 
     /** Keys may have changed since the last call of another method. */

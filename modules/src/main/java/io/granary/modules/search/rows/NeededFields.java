@@ -36,7 +36,7 @@ public record NeededFields(List<String> sortKeys, List<String> fields, boolean a
             }
             named.stream().filter(documents::isKnown).forEach(known::add);
             if (all) {
-                // behind LOAD *, steps read fields as LOAD does
+                // after LOAD *, steps read fields as LOAD does
                 loaded.addAll(named);
             }
             if (step instanceof Step.GroupBy) {

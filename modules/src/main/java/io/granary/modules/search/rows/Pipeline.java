@@ -10,12 +10,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps of a request, one behind the other. APPLY, FILTER, GROUPBY and SORTBY load the fields that they need and that no earlier step has
- * loaded. Behind GROUPBY there are no documents any more, so each field must come from an earlier step.
+ * The steps of a request, in their order. APPLY, FILTER, GROUPBY and SORTBY load the fields that they need and that no earlier step has
+ * loaded. After GROUPBY there are no documents any more, so each field must come from an earlier step.
  */
 final class Pipeline {
 
-    /** The number of rows behind SORTBY if neither MAX nor LIMIT tells it. */
+    /** The number of rows after SORTBY if neither MAX nor LIMIT tells it. */
     private static final int SORTED_DEFAULT = 10;
 
     private final Documents documents;
@@ -36,12 +36,12 @@ final class Pipeline {
         }
     }
 
-    /** The names of the fields of the rows behind the last step. */
+    /** The names of the fields of the rows after the last step. */
     List<String> names() {
         return columns.names();
     }
 
-    /** The next row behind the last step; null as for {@link Rows#next}. */
+    /** The next row after the last step; null as for {@link Rows#next}. */
     @Nullable Row next() {
         return rows.next();
     }

@@ -17,7 +17,7 @@ public interface ReplyForm {
     /** Whether the fields of a row are an entry of a map. */
     boolean wrapsRows(ReplyWriter reply);
 
-    /** Writes what stands behind the rows. */
+    /** Writes what follows the rows. */
     void end(ReplyWriter reply, long count, boolean timedOut, long nowMs);
 
     static void warnings(ReplyWriter reply, boolean timedOut) {

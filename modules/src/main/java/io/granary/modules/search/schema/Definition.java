@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definition of an index.
  *
- * @param arguments those of FT.CREATE behind the name, with the fields that FT.ALTER has added
+ * @param arguments those of FT.CREATE after the name, with the fields that FT.ALTER has added
  * @param prefixes of the names of its keys; one empty prefix for all keys
  * @param filter the expression of FILTER, or null
  * @param languageField the source of each document's language, or null
@@ -105,7 +105,7 @@ public record Definition(
         }
     }
 
-    /** Parses the arguments of FT.CREATE behind the name of the index. */
+    /** Parses the arguments of FT.CREATE after the name of the index. */
     public static Definition parse(String name, List<String> arguments) {
         Words words = new Words(arguments);
         Draft draft = new Draft();

@@ -9,8 +9,8 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Names outside the heap, such as words or tags. They have the numbers 0, 1, 2 and so on. The number of a removed name is used again. Beside each
- * name is room for data of the caller, which begins with zeros.
+ * Names outside the heap, such as words or tags. They have the numbers 0, 1, 2 and so on. The number of a removed name is used again.
+ * Beside each name is room for data of the caller, which begins with zeros.
  *
  * <pre>
  * entry of a number   address of the cell 8, or for a free one: next free number * 2 + 1, or -1 for the last one
@@ -51,7 +51,7 @@ public final class Dictionary {
         return size;
     }
 
-    /** The number behind the highest one. */
+    /** The number after the highest one. */
     public int end() {
         return end;
     }
@@ -247,7 +247,7 @@ public final class Dictionary {
             used++;
         }
 
-        /** Removes a number. The ones behind it move up, so that no search ends at a gap before its name. */
+        /** Removes a number. The ones after it move up, so that no search ends at a gap before its name. */
         void remove(int number) {
             int gap = hash(number) & count - 1;
             while (at(gap) != number) {

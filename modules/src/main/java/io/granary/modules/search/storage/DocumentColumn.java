@@ -45,7 +45,7 @@ public final class DocumentColumn {
     private final int entryBytes;
     /** The addresses of the parts, 0 for none. */
     private long[][] blocks = new long[1][];
-    /** A thinned part without entries, behind which there is an entry of zeros. 0 before the first sweep. */
+    /** A thinned part without entries, which is followed by an entry of zeros. 0 before the first sweep. */
     private long empty;
     private long[] emptyBlock = {};
 

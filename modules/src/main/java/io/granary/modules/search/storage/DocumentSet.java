@@ -3,12 +3,12 @@ package io.granary.modules.search.storage;
 import java.util.Arrays;
 
 /**
- * A set of documents, as one bit for each number. A query makes some of them and combines them; a million documents take 125 KB. Long rows of
- * numbers without a document take nearly nothing. Methods that combine sets change this set and return it.
+ * A set of documents, as one bit for each number. A query makes some of them and combines them; a million documents take 125 KB. Long rows
+ * of numbers without a document take nearly nothing. Methods that combine sets change this set and return it.
  */
 public final class DocumentSet {
 
-    /** What {@link #next} returns behind the last document. */
+    /** What {@link #next} returns after the last document. */
     public static final int END = Integer.MAX_VALUE;
 
     /** The bits are in chunks of 64 words. */

@@ -12,8 +12,8 @@ import java.util.function.IntToLongFunction;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Takes the documents that are gone out of numbered lists, such as those of {@link Postings}. A list may grow between two steps. Each entry begins
- * with the difference to the document before, in groups of seven bits.
+ * Takes the documents that are gone out of numbered lists, such as those of {@link Postings}. A list may grow between two steps. Each entry
+ * begins with the difference to the document before, in groups of seven bits.
  *
  * <pre>
  * list   sequence 8 | last document + 1 4 | number of documents 4
@@ -33,7 +33,7 @@ public final class ListSweep {
     private final Sweep sweep;
     private final IntSupplier end;
     private final IntToLongFunction lists;
-    private final LongUnaryOperator behind;
+    private final LongUnaryOperator entryEnd;
     private final IntConsumer changed;
 
     /** The number of the list that is being read, and where it is; 0 for none. */
@@ -55,18 +55,18 @@ public final class ListSweep {
     /**
      * Begins with list 0.
      *
-     * @param end the number behind the last list; it may grow
+     * @param end the number after the last list; it may grow
      * @param lists the address of a list, or 0 if there is none with this number
-     * @param behind the end of an entry, for the position behind its first number
+     * @param entryEnd the end of an entry, for the position after its first number
      * @param changed gets the number of each list that has lost documents
      */
     public ListSweep(
-            Sequences sequences, Sweep sweep, IntSupplier end, IntToLongFunction lists, LongUnaryOperator behind, IntConsumer changed) {
+            Sequences sequences, Sweep sweep, IntSupplier end, IntToLongFunction lists, LongUnaryOperator entryEnd, IntConsumer changed) {
         this.sequences = sequences;
         this.sweep = sweep;
         this.end = end;
         this.lists = lists;
-        this.behind = behind;
+        this.entryEnd = entryEnd;
         this.changed = changed;
         segment = sequences.segment();
     }
@@ -127,7 +127,7 @@ public final class ListSweep {
             }
             document += difference;
             long rest = at;
-            at = behind.applyAsLong(rest);
+            at = entryEnd.applyAsLong(rest);
             if (sweep.keeps(document)) {
                 if (isCopied) {
                     write(document - last, rest, at);

@@ -12,8 +12,8 @@ import java.util.function.IntSupplier;
 import java.util.function.IntToLongFunction;
 
 /**
- * Lists of documents in ascending order, such as those with one tag. Each entry is the difference to the one before, in groups of seven bits.
- * The caller keeps {@link #BYTES} bytes for each list, which begin as zeros:
+ * Lists of documents in ascending order, such as those with one tag. Each entry is the difference to the one before, in groups of seven
+ * bits. The caller keeps {@link #BYTES} bytes for each list, which begin as zeros:
  *
  * <pre>
  * sequence 8 | last document + 1 4 | number of documents 4
@@ -57,7 +57,7 @@ public final class Postings {
     /**
      * Takes the documents that are gone out of some lists, as part of a sweep.
      *
-     * @param end the number behind the last list
+     * @param end the number after the last list
      * @param lists the address of a list, or 0 if there is none with this number
      * @param changed gets the number of each list that has lost documents
      */

@@ -5,11 +5,11 @@ import java.util.Deque;
 import java.util.function.BooleanSupplier;
 
 /**
- * Frees what the parts of an index keep of documents that are gone, in short steps between which other commands run. The other documents keep their
- * numbers.
+ * Frees what the parts of an index keep of documents that are gone, in short steps between which other commands run. The other documents
+ * keep their numbers.
  *
- * <p>Documents that go while the sweep runs stay until the next one, because searches that have begun meanwhile may still read them. A search that
- * has begun before the sweep must begin again.
+ * <p>Documents that go while the sweep runs stay until the next one, because searches that have begun meanwhile may still read them. A
+ * search that has begun before the sweep must begin again.
  */
 public final class Sweep {
 
@@ -22,7 +22,7 @@ public final class Sweep {
      * Begins without any work.
      *
      * @param alive the documents that stay
-     * @param end the number behind the last document; all from there on stay, too
+     * @param end the number after the last document; all from there on stay, too
      */
     public Sweep(DocumentSet alive, int end) {
         kept = alive.copy();

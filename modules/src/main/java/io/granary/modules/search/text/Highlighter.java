@@ -17,8 +17,8 @@ public final class Highlighter {
     /** The longest text that it returns. The marks may be much longer than the words. */
     private static final int TEXT_BYTES_MAX = 1 << 25;
 
-    /** What stands before and behind a word that was found. */
-    public record Marks(String before, String behind) {}
+    /** The texts before and after a word that was found. */
+    public record Marks(String before, String after) {}
 
     /** A word of a text: where it begins and ends, and whether the query has found it. */
     record Word(int from, int to, boolean found) {}
@@ -103,7 +103,7 @@ public final class Highlighter {
         int at = from;
         for (Word word : words) {
             if (word.found && marks != null) {
-                to.append(text, at, word.from).append(marks.before).append(text, word.from, word.to).append(marks.behind);
+                to.append(text, at, word.from).append(marks.before).append(text, word.from, word.to).append(marks.after);
                 at = word.to;
                 requireRoom(to);
             }

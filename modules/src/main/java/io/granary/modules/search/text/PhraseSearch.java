@@ -93,7 +93,7 @@ final class PhraseSearch {
             for (int i = 0; i < words.length; i++) {
                 PhraseWord word = words[i];
                 if (phrase.inOrder() && i > 0) {
-                    word.moveBehind(words[i - 1].place());
+                    word.moveAfter(words[i - 1].place());
                 }
                 if (word.isAtEnd()) {
                     return false;

@@ -74,8 +74,8 @@ final class PhraseWord {
         at++;
     }
 
-    /** Moves to the first place behind another one. */
-    void moveBehind(int place) {
+    /** Moves to the first place after another one. */
+    void moveAfter(int place) {
         while (at < count && places[at] <= place) {
             at++;
         }

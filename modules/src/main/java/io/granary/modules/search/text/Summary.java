@@ -9,14 +9,14 @@ import java.util.List;
  *
  * @param parts     the most parts
  * @param words     the number of words of a part
- * @param separator stands behind each part
+ * @param separator follows each part
  */
 public record Summary(int parts, int words, String separator) {
 
     /** Words of the text by their numbers: the found ones from {@code first} to {@code last}, and those around them. */
     private record Part(int from, int first, int last, int to, int found) {}
 
-    /** Returns the text between the words of each part: pairs of the first word, and the one behind the last word. */
+    /** Returns the text between the words of each part: pairs of the first word, and the one after the last word. */
     List<int[]> choose(List<Highlighter.Word> text) {
         List<Part> chosen = new ArrayList<>();
         for (int first = next(text, 0); first < text.size(); ) {
@@ -28,9 +28,9 @@ public record Summary(int parts, int words, String separator) {
                 found++;
             }
             int around = (words - (last - first + 1)) / 2;
-            int behindOther = chosen.isEmpty() ? 0 : chosen.getLast().to;
+            int previousEnd = chosen.isEmpty() ? 0 : chosen.getLast().to;
             chosen.add(new Part(
-                    Math.max(behindOther, first - around), first, last, Math.min(Math.min(text.size(), next), last + 1 + around), found));
+                    Math.max(previousEnd, first - around), first, last, Math.min(Math.min(text.size(), next), last + 1 + around), found));
             first = next;
         }
         if (chosen.isEmpty()) {

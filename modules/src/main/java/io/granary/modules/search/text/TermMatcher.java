@@ -84,20 +84,20 @@ public interface TermMatcher {
     private static boolean matchesWildcard(String pattern, String word) {
         int at = 0;
         int inPattern = 0;
-        int behindAsterisk = -1;
+        int afterAsterisk = -1;
         int retried = 0;
         while (at < word.length()) {
             char expected = inPattern < pattern.length() ? pattern.charAt(inPattern) : 0;
             boolean escaped = expected == '\\' && inPattern + 1 < pattern.length();
             char literal = escaped ? pattern.charAt(inPattern + 1) : expected;
             if (expected == '*') {
-                behindAsterisk = ++inPattern;
+                afterAsterisk = ++inPattern;
                 retried = at;
             } else if (inPattern < pattern.length() && (expected == '?' || literal == word.charAt(at))) {
                 inPattern += escaped ? 2 : 1;
                 at++;
-            } else if (behindAsterisk >= 0) {
-                inPattern = behindAsterisk;
+            } else if (afterAsterisk >= 0) {
+                inPattern = afterAsterisk;
                 at = ++retried;
             } else {
                 return false;

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The words of the TEXT fields of an index. Documents that are gone stay until a {@link #sweep}. So a {@link #search} may find some of them; the
- * caller leaves them out.
+ * The words of the TEXT fields of an index. Documents that are gone stay until a {@link #sweep}. So a {@link #search} may find some of
+ * them; the caller leaves them out.
  */
 public final class TextIndex {
 
@@ -74,7 +74,7 @@ public final class TextIndex {
         }
     }
 
-    /** Returns the position behind the text. */
+    /** Returns the position after the text. */
     private int addText(int field, int first, String text, Stems stems) {
         if (text.isEmpty() && fields.indexesEmpty(field)) {
             addToken("", field, first, stems);

@@ -25,7 +25,7 @@ final class Vocabulary {
         return words.size();
     }
 
-    /** The number behind the highest one. */
+    /** The number after the highest one. */
     int end() {
         return words.end();
     }

@@ -95,8 +95,8 @@ final class WordPostings {
     }
 
     /**
-     * Takes the documents that are gone out of the lists of all words, as part of a sweep. A word that has lost all of them is removed by the next
-     * sweep: searches that have begun before may still read its list.
+     * Takes the documents that are gone out of the lists of all words, as part of a sweep. A word that has lost all of them is removed by
+     * the next sweep: searches that have begun before may still read its list.
      */
     void sweep(Sweep sweep, Vocabulary words) {
         sweep.add(new ListSweep(sequences, sweep, words::end, number -> {
@@ -104,14 +104,14 @@ final class WordPostings {
                 words.remove(number);
             }
             return words.exists(number) ? words.postings(number) : 0;
-        }, this::behind, number -> {
+        }, this::entryEnd, number -> {
             long losses = words.postings(number) + LOSSES;
             segment.set(INT, losses, segment.get(INT, losses) + 1);
         })::step);
     }
 
-    /** The end of an entry, for the position behind its difference. */
-    private long behind(long header) {
+    /** The end of an entry, for the position after its difference. */
+    private long entryEnd(long header) {
         int number = 0;
         long at = header;
         byte part;
@@ -122,17 +122,17 @@ final class WordPostings {
             shift += 7;
         } while (part < 0);
         if ((number & 1) != 0) {
-            return behindNumber(at);
+            return numberEnd(at);
         }
         for (int left = number >>> 1; left > 0; left--) {
             boolean hasField = (segment.get(BYTE, at) & 1) != 0;
-            at = behindNumber(at);
-            at = hasField ? behindNumber(at) : at;
+            at = numberEnd(at);
+            at = hasField ? numberEnd(at) : at;
         }
         return at;
     }
 
-    private long behindNumber(long number) {
+    private long numberEnd(long number) {
         long at = number;
         while (segment.get(BYTE, at) < 0) {
             at++;
@@ -172,8 +172,8 @@ final class WordPostings {
         }
 
         /**
-         * Continues after other commands have run, which may have moved the postings. Of the documents that they have added, the cursor sees none, or
-         * all if the list has lost others.
+         * Continues after other commands have run, which may have moved the postings. Of the documents that they have added, the cursor
+         * sees none, or all if the list has lost others.
          */
         void resume() {
             if (at >= end) {
@@ -195,12 +195,12 @@ final class WordPostings {
                     at = entry;
                     return;
                 }
-                at = behind(at);
+                at = entryEnd(at);
                 former = next;
             }
         }
 
-        /** Moves to the next document. Returns false behind the last one. */
+        /** Moves to the next document. Returns false after the last one. */
         boolean next() {
             if (at >= end) {
                 document = DocumentSet.END;

@@ -17,8 +17,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file with the links of vector graphs, from which a restarted node takes them. It is only a hint: a vector whose key is missing or whose hash
- * differs gets new links. So the file may be older than the data.
+ * A file with the links of vector graphs, from which a restarted node takes them. It is only a hint: a vector whose key is missing or whose
+ * hash differs gets new links. So the file may be older than the data.
  *
  * <pre>
  * file      "granlnk1" | graphs | 0 1 | checksum (CRC-32C) of all bytes before 4
@@ -165,7 +165,7 @@ public final class SavedLinks {
         return at == end;
     }
 
-    /** The position behind a vector, or -1 if it is invalid. */
+    /** The position after a vector, or -1 if it is invalid. */
     private long checkedEnd(long vector, long end) {
         if (file.get(BYTE, vector) != VECTOR || end - vector < KEY || file.get(INT, vector + 1) <= 0) {
             return -1;
@@ -215,7 +215,7 @@ public final class SavedLinks {
             next = from;
         }
 
-        /** Moves to the next vector. Returns false behind the last one. */
+        /** Moves to the next vector. Returns false after the last one. */
         boolean next() {
             if (next == end) {
                 return false;
@@ -248,7 +248,7 @@ public final class SavedLinks {
             return file.get(BYTE, layers);
         }
 
-        /** The position of the links of a layer, or behind them for the layer above the highest one. */
+        /** The position of the links of a layer, or after them for the layer above the highest one. */
         private long links(int layer) {
             long position = layers + 1;
             for (int i = 0; i < layer; i++) {

@@ -16,7 +16,7 @@ public final class FilterExpression {
     private final List<Object> program = new ArrayList<>();
     private final Deque<Operator> waiting = new ArrayDeque<>();
 
-    /** The number of values that the program leaves behind. */
+    /** The number of values that the program leaves on the stack. */
     private int values;
 
     private FilterExpression() {}

@@ -72,7 +72,7 @@ final class Tokens {
         throw error();
     }
 
-    /** Whether a minus belongs to a number: at the beginning, and behind an operator. */
+    /** Whether a minus belongs to a number: at the beginning, and after an operator. */
     private boolean isSignExpected() {
         Object last = tokens.isEmpty() ? Operator.OPEN : tokens.getLast();
         return last instanceof Operator && last != Operator.CLOSE;

@@ -193,7 +193,7 @@ public final class GraphSearch {
     }
 
     /**
-     * Finds the elements behind the links of an element that the search has not seen yet. Reads a byte of each cache line of their
+     * Finds the neighbours of an element that the search has not seen yet. Reads a byte of each cache line of their
      * vectors, so that the cache misses overlap.
      */
     private int findUnseen(int number, int layer) {

@@ -11,7 +11,7 @@ final class NumberSet {
     private static final int KEPT_MAX = 1 << 15;
     private static final int SCATTER = 0x9E3779B9;
 
-    /** A table with free places, which are 0. A number lies at the place that its hash implies, or behind it. */
+    /** A table with free places, which are 0. A number lies at the place that its hash implies, or after it. */
     private int[] places = new int[INITIAL];
 
     private int size;

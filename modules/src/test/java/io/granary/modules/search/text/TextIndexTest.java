@@ -194,7 +194,7 @@ class TextIndexTest {
         }
     }
 
-    /** Whether the words follow each other behind some place, with at most so many others between them. */
+    /** Whether the words follow each other after some place, with at most so many others between them. */
     private static boolean hasInOrder(List<String> text, List<String> words, int slop) {
         for (int start = 0; start < text.size(); start++) {
             int matched = 0;
