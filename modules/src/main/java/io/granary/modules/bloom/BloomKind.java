@@ -1,27 +1,22 @@
 package io.granary.modules.bloom;
 
-import io.granary.slots.command.ByteValue;
-import io.granary.slots.command.CollectionLimits;
+import io.granary.slots.command.ByteKind;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.ValueDigest;
-import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;
-import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.ByteTree;
-import io.granary.slots.tree.Trees;
-import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.MemorySegment;
 
 /** The type of Bloom filters, as the rest of the server uses it. A part of a large value is some of its bytes. */
-public final class BloomKind implements ValueKind {
+public final class BloomKind extends ByteKind {
 
     /** The digest gets the value in pieces of this length. */
     private static final int DIGEST_BYTES = 64 * 1024;
@@ -74,24 +69,7 @@ public final class BloomKind implements ValueKind {
     }
 
     @Override
-    public long tree(SlotStore store, MemorySegment bytes, long offset, long length) {
-        return ByteValue.tree(store.newTrees().bytes(), store, bytes, offset, length);
-    }
-
-    @Override
-    public long grow(SlotStore store, long record, long hash) {
-        return ByteValue.grow(store.newTrees().bytes(), store, record, hash);
-    }
-
-    @Override
-    public void pack(Trees trees, ValueHead value, long leaf, ListpackBuilder into) {
-        ByteValue.pack(trees.bytes(), leaf, into);
-    }
-
-    @Override
-    public long add(SlotStore store, long record, long hash, MemorySegment bytes, long listpack, CollectionLimits limits) {
-        ByteTree tree = store.newTrees().bytes();
-        long grown = ByteValue.append(tree, store, record, hash, bytes, listpack);
+    protected void checkReceived(ByteTree tree) {
         try (NativeBytes start = new NativeBytes()) {
             ChainHeader header = new ChainHeader(start).read(tree::read, tree.size());
             boolean damaged = header.missing() < 0
@@ -100,7 +78,6 @@ public final class BloomKind implements ValueKind {
                 throw new CommandException("ERR a Bloom filter is damaged");
             }
         }
-        return grown;
     }
 
     /** Replicas get the header as soon as it is complete, and then the bits of each part. */

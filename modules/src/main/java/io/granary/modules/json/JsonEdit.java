@@ -8,7 +8,7 @@ import io.granary.modules.json.document.Form;
 import io.granary.modules.json.document.LargeDocument;
 import io.granary.modules.json.document.TextWriter;
 import io.granary.modules.json.path.Matches;
-import io.granary.slots.command.ByteValue;
+import io.granary.slots.command.ByteKind;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
@@ -203,7 +203,7 @@ final class JsonEdit implements AutoCloseable {
             return;
         }
         if (single != null) {
-            ByteValue.grow(call.trees().bytes(), call.store(), single.record(), call.hash(keyArg));
+            ByteKind.moveToTree(call.trees().bytes(), call.store(), single.record(), call.hash(keyArg));
         } else if (!inTree) {
             JsonValue.put(call, keyArg, record, copy);
         } else if (document().length() <= PackedValue.BYTES_MAX / 2) {

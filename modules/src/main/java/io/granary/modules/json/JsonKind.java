@@ -4,23 +4,18 @@ import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.FormCheck;
 import io.granary.modules.json.document.TextWriter;
 import io.granary.modules.json.document.ValueCopy;
-import io.granary.slots.command.ByteValue;
-import io.granary.slots.command.CollectionLimits;
+import io.granary.slots.command.ByteKind;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Effects;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.ValueDigest;
-import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.Listpack;
-import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.ByteTree;
-import io.granary.slots.tree.Trees;
-import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 
@@ -28,7 +23,7 @@ import java.nio.charset.StandardCharsets;
  * The JSON type, as the rest of the server uses it. A part of a large document is a listpack with one element: some bytes of the
  * document. Only all parts together are a document.
  */
-public final class JsonKind implements ValueKind {
+public final class JsonKind extends ByteKind {
 
     private static final MemorySegment NULL = Layouts.nativeCopy("null".getBytes(StandardCharsets.US_ASCII));
 
@@ -108,24 +103,11 @@ public final class JsonKind implements ValueKind {
     // -- trees
 
     @Override
-    public long grow(SlotStore store, long record, long hash) {
-        return ByteValue.grow(store.newTrees().bytes(), store, record, hash);
-    }
-
-    @Override
-    public void pack(Trees trees, ValueHead value, long leaf, ListpackBuilder into) {
-        ByteValue.pack(trees.bytes(), leaf, into);
-    }
-
-    @Override
-    public long add(SlotStore store, long record, long hash, MemorySegment bytes, long listpack, CollectionLimits limits) {
-        ByteTree tree = store.newTrees().bytes();
-        long grown = ByteValue.append(tree, store, record, hash, bytes, listpack);
+    protected void checkReceived(ByteTree tree) {
         Document document = new Document().at(tree);
         if (FormCheck.isComplete(document) && !FormCheck.isValid(document)) {
             throw new CommandException("ERR a JSON document is damaged");
         }
-        return grown;
     }
 
     @Override

@@ -5,7 +5,7 @@ import io.granary.modules.json.document.ValueCopy;
 import io.granary.modules.json.path.JsonPath;
 import io.granary.modules.json.path.Matches;
 import io.granary.modules.json.path.PathSearch;
-import io.granary.slots.command.ByteValue;
+import io.granary.slots.command.ByteKind;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
@@ -111,7 +111,7 @@ public final class JsonValue {
         if (document.length() <= PackedValue.BYTES_MAX) {
             call.put(store, keyArg, previous, document.segment(), 0, document.length(), KIND, expiryMs);
         } else {
-            long head = ByteValue.tree(call.trees().bytes(), store, document.segment(), 0, document.length());
+            long head = ByteKind.newTree(call.trees().bytes(), store, document.segment(), 0, document.length());
             call.attach(store, keyArg, head, KIND, expiryMs);
         }
     }

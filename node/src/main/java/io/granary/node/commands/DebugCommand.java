@@ -288,14 +288,7 @@ public final class DebugCommand {
     }
 
     private static void object(NodeCall call) {
-        Keyspace keyspace = call.keyspace();
-        var request = call.request();
-        int slot = keyspace.numbers().slotOf(call.database(), request.bytes(), request.offset(2), request.length(2));
-        StripeLock lock = keyspace.lock(slot);
-        lock.lock();
-        try {
-            SlotStore store = keyspace.store(call.database(), slot);
-            long record = store.find(request.bytes(), request.offset(2), request.length(2), call.hash(2));
+        DebugData.inspect(call, 2, (store, record) -> {
             if (record == SlotStore.NONE) {
                 throw Errors.NO_SUCH_KEY;
             }
@@ -304,8 +297,6 @@ public final class DebugCommand {
                     "Value at:0x%012x refcount:1 encoding:%s serializedlength:%d lru:%d lru_seconds_idle:%d", record,
                     ValueType.of(store.type(record)).textOf(Encoding.of(store.encoding(record))), store.valueLength(record) + 1, clock,
                     AccessClock.idleMs(clock, call.nowMs()) / 1000));
-        } finally {
-            lock.unlock();
-        }
+        });
     }
 }

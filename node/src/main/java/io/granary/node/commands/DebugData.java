@@ -6,13 +6,13 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.StartFailure;
 import io.granary.node.snapshot.Persistence;
-import io.granary.slots.Slot;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import java.io.IOException;
 import java.util.Locale;
+import java.util.function.ObjLongConsumer;
 
 /** The subcommands of DEBUG that read all data, or save and reload it. They hold all locks meanwhile. */
 final class DebugData {
@@ -42,20 +42,24 @@ final class DebugData {
     }
 
     void digestValues(NodeCall call) {
-        Keyspace keyspace = call.keyspace();
         call.reply().array(call.argc() - 2);
         for (int i = 2; i < call.argc(); i++) {
-            var request = call.request();
-            int slot = keyspace.numbers().slotOf(call.database(), request.bytes(), request.offset(i), request.length(i));
-            var lock = keyspace.lock(slot);
-            lock.lock();
-            try {
-                SlotStore store = keyspace.store(call.database(), slot);
-                long record = store.find(request.bytes(), request.offset(i), request.length(i), call.hash(i));
-                call.reply().status(new DatasetDigest().ofValue(store, record));
-            } finally {
-                lock.unlock();
-            }
+            inspect(call, i, (store, record) -> call.reply().status(new DatasetDigest().ofValue(store, record)));
+        }
+    }
+
+    /** Passes the record of a key, or {@link SlotStore#NONE}, to a reader under the lock of its slot. An expired key is found, too. */
+    static void inspect(NodeCall call, int keyArg, ObjLongConsumer<SlotStore> reader) {
+        Keyspace keyspace = call.keyspace();
+        var request = call.request();
+        int slot = keyspace.numbers().slotOf(call.database(), request.bytes(), request.offset(keyArg), request.length(keyArg));
+        var lock = keyspace.lock(slot);
+        lock.lock();
+        try {
+            SlotStore store = keyspace.store(call.database(), slot);
+            reader.accept(store, store.find(request.bytes(), request.offset(keyArg), request.length(keyArg), call.hash(keyArg)));
+        } finally {
+            lock.unlock();
         }
     }
 

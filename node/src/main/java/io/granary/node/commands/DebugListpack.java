@@ -6,9 +6,7 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
 import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.Encoding;
-import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
-import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.types.PackedParts;
@@ -39,14 +37,7 @@ final class DebugListpack {
 
     /** Writes the elements of a key with encoding {@code listpack} to the log, which is stdout unless {@code logfile} is set. */
     void print(NodeCall call) {
-        Keyspace keyspace = call.keyspace();
-        var request = call.request();
-        int slot = keyspace.numbers().slotOf(call.database(), request.bytes(), request.offset(2), request.length(2));
-        StripeLock lock = keyspace.lock(slot);
-        lock.lock();
-        try {
-            SlotStore store = keyspace.store(call.database(), slot);
-            long record = store.find(request.bytes(), request.offset(2), request.length(2), call.hash(2));
+        DebugData.inspect(call, 2, (store, record) -> {
             if (record == SlotStore.NONE) {
                 throw Errors.NO_SUCH_KEY;
             }
@@ -60,9 +51,7 @@ final class DebugListpack {
             } else {
                 print(store.memory(), store.valueOffset(record));
             }
-        } finally {
-            lock.unlock();
-        }
+        });
         call.reply().status("Listpack structure printed on stdout");
     }
 

@@ -1,47 +1,34 @@
 package io.granary.slots.array;
 
 import io.granary.resp.DoubleText;
-import io.granary.slots.command.CollectionLimits;
-import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Effects;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.IndexedKind;
 import io.granary.slots.command.PartSource;
-import io.granary.slots.command.TreeGrowth;
 import io.granary.slots.command.ValueDigest;
-import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;
-import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.IndexTree;
 import io.granary.slots.tree.Trees;
-import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.MemorySegment;
 
 /**
  * The array type, as the rest of the server uses it. A part of an array is a listpack with an index before each element. The greatest
  * 64-bit number, which is no index, stands before the cursor.
  */
-public final class ArrayKind implements ValueKind {
+public final class ArrayKind extends IndexedKind {
 
     /** The number before the cursor, in place of an index. */
-    public static final long CURSOR = ArrayIndex.NONE;
+    public static final long CURSOR = NOTE;
 
     private static final long NOWHERE = -1;
-
-    private static final CommandException DAMAGED = Errors.err("Bad data format");
 
     @Override
     public ValueType type() {
         return ValueType.ARRAY;
-    }
-
-    @Override
-    public int together(Encoding encoding) {
-        return 2;
     }
 
     @Override
@@ -70,22 +57,6 @@ public final class ArrayKind implements ValueKind {
 
     // -- parts
 
-    @Override
-    public boolean arrivesAsTree(long length) {
-        return length > Listpack.EMPTY_BYTES;
-    }
-
-    @Override
-    public long tree(SlotStore store, MemorySegment bytes, long listpack, long length) {
-        IndexTree tree = store.newTrees().indexed();
-        return TreeGrowth.create(tree, store, () -> add(tree, bytes, listpack));
-    }
-
-    @Override
-    public void pack(Trees trees, ValueHead value, long leaf, ListpackBuilder into) {
-        trees.indexed().pack(leaf, into);
-    }
-
     /** The cursor follows the elements. */
     @Override
     public PartSource rest(Trees trees) {
@@ -94,32 +65,15 @@ public final class ArrayKind implements ValueKind {
     }
 
     @Override
-    public long add(SlotStore store, long record, long hash, MemorySegment bytes, long listpack, CollectionLimits limits) {
-        IndexTree tree = store.newTrees().indexed();
-        long grown = TreeGrowth.openToAdd(tree, store, record, hash);
-        add(tree, bytes, listpack);
-        return grown;
+    protected boolean receive(IndexTree tree, long number, PackedElement element) {
+        tree.put(number, element.bytes(), element.offset(), element.length());
+        return true;
     }
 
-    private static void add(IndexTree tree, MemorySegment bytes, long listpack) {
-        PackedElement element = new PackedElement();
-        long at = Listpack.first(listpack);
-        while (!Listpack.isEnd(bytes, at)) {
-            long value = Listpack.next(bytes, at);
-            if (!Listpack.isInteger(bytes, at) || Listpack.isEnd(bytes, value)) {
-                throw DAMAGED;
-            }
-            long index = Listpack.integer(bytes, at);
-            if (index != CURSOR) {
-                element.read(bytes, value);
-                tree.put(index, element.bytes(), element.offset(), element.length());
-            } else if (Listpack.isInteger(bytes, value)) {
-                tree.note(Listpack.integer(bytes, value));
-            } else {
-                throw DAMAGED;
-            }
-            at = Listpack.next(bytes, value);
-        }
+    @Override
+    protected boolean receiveNote(IndexTree tree, long note) {
+        tree.note(note);
+        return true;
     }
 
     /** The cursor comes after the elements, because ARSEEK needs a key. */

@@ -93,7 +93,7 @@ public final class CompressedBitmapCommands {
             store.keep(record);
             tree.open(store, store.head(record));
         }
-        BitmapKind.add(tree, request.bytes(), request.offset(2));
+        new BitmapKind().add(tree, request.bytes(), request.offset(2));
         call.changed(1, null);
         call.reply().ok();
     }

@@ -1,0 +1,73 @@
+package io.granary.slots.command;
+
+import io.granary.slots.keyspace.Encoding;
+import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.ListpackBuilder;
+import io.granary.slots.packed.PackedElement;
+import io.granary.slots.tree.IndexTree;
+import io.granary.slots.tree.Trees;
+import io.granary.slots.tree.ValueHead;
+import java.lang.foreign.MemorySegment;
+
+/** A type whose values are always an {@link IndexTree}. A part of a value is a listpack with a number before each element. */
+public abstract class IndexedKind implements ValueKind {
+
+    /** The number before the note of the tree, such as the cursor of an array. No element has this number. */
+    public static final long NOTE = -1;
+
+    private static final CommandException DAMAGED = Errors.err("Bad data format");
+
+    /** Adds an element of a part. Returns false if it is invalid. */
+    protected abstract boolean receive(IndexTree tree, long number, PackedElement element);
+
+    /** Sets the note that a part has brought. Returns false if it is invalid. */
+    protected abstract boolean receiveNote(IndexTree tree, long note);
+
+    @Override
+    public final int together(Encoding encoding) {
+        return 2;
+    }
+
+    @Override
+    public final boolean arrivesAsTree(long length) {
+        return length > Listpack.EMPTY_BYTES;
+    }
+
+    @Override
+    public final long tree(SlotStore store, MemorySegment bytes, long listpack, long length) {
+        IndexTree tree = store.newTrees().indexed();
+        return TreeGrowth.create(tree, store, () -> add(tree, bytes, listpack));
+    }
+
+    @Override
+    public final void pack(Trees trees, ValueHead value, long leaf, ListpackBuilder into) {
+        trees.indexed().pack(leaf, into);
+    }
+
+    @Override
+    public final long add(SlotStore store, long record, long hash, MemorySegment bytes, long listpack, CollectionLimits limits) {
+        IndexTree tree = store.newTrees().indexed();
+        long grown = TreeGrowth.openToAdd(tree, store, record, hash);
+        add(tree, bytes, listpack);
+        return grown;
+    }
+
+    /** Adds a valid listpack with a part of a value. */
+    public final void add(IndexTree tree, MemorySegment bytes, long listpack) {
+        PackedElement element = new PackedElement();
+        for (long at = Listpack.first(listpack); !Listpack.isEnd(bytes, at); at = Listpack.skip(bytes, at, 2)) {
+            long value = Listpack.next(bytes, at);
+            if (!Listpack.isInteger(bytes, at) || Listpack.isEnd(bytes, value)) {
+                throw DAMAGED;
+            }
+            long number = Listpack.integer(bytes, at);
+            boolean valid = number == NOTE
+                    ? Listpack.isInteger(bytes, value) && receiveNote(tree, Listpack.integer(bytes, value))
+                    : receive(tree, number, element.read(bytes, value));
+            if (!valid) {
+                throw DAMAGED;
+            }
+        }
+    }
+}
