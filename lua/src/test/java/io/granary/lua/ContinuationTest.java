@@ -3,7 +3,6 @@ package io.granary.lua;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.lua.interpreter.Chunk;
 import io.granary.lua.interpreter.LuaEngine;
@@ -23,7 +22,7 @@ class ContinuationTest {
 
     @BeforeEach
     void requireContinuations() {
-        assumeTrue(Continuation.isAvailable(), "run with --add-exports java.base/jdk.internal.vm=ALL-UNNAMED");
+        assertTrue(Continuation.isAvailable(), "run with --add-exports java.base/jdk.internal.vm=ALL-UNNAMED");
     }
 
     private LuaEngine suspending() {

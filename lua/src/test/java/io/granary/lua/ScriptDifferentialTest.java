@@ -1,18 +1,18 @@
 package io.granary.lua;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.lua.interpreter.Chunk;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.RedisServer;
 import java.util.function.LongFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random scripts have the same results and errors here and in redis-server. */
+@Tag("system")
+@Tag("seeded")
 class ScriptDifferentialTest {
-
-    private static final int SEEDS = Integer.getInteger("granary.seeds", 500);
-    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
 
     /** A script that returns the syntax error of another one. */
     private static final String COMPILER = "return select(2, loadstring(ARGV[1], '@script')) or 'correct'";
@@ -28,10 +28,9 @@ class ScriptDifferentialTest {
     }
 
     private static void compare(LongFunction<String> scripts) {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         ScriptRunner runner = new ScriptRunner();
         try (RedisServer server = RedisServer.start()) {
-            for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+            for (long seed : Seeds.of(500, 5000)) {
                 String script = scripts.apply(seed);
                 String expected = server.ask("EVAL", ScriptRunner.WRAPPER, "0", script).text();
                 assertEquals(ScriptRunner.withoutAddresses(expected), runner.run(script), "seed " + seed + ":\n" + script);
@@ -41,9 +40,8 @@ class ScriptDifferentialTest {
 
     @Test
     void damagedScriptsHaveTheSyntaxErrorsOfRedisServer() {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         try (RedisServer server = RedisServer.start()) {
-            for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+            for (long seed : Seeds.of(500, 5000)) {
                 String script = new DamagedScripts(seed).next();
                 String expected = server.ask("EVAL", COMPILER, "0", script).text();
                 assertEquals(expected, syntaxError(script), "seed " + seed + ":\n" + script);

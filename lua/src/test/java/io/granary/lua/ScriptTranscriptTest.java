@@ -2,7 +2,6 @@ package io.granary.lua;
 
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.slots.transcript.RedisServer;
 import java.io.IOException;
@@ -11,12 +10,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Plays files of scripts with their results. A script begins with {@code >} and goes on with {@code >>}; the lines behind it are
+ * Plays files of scripts with their results. A script begins with {@code >} and goes on with {@code >>}; the lines after it are
  * the texts of its results, with blanks in between, or its error.
  */
 class ScriptTranscriptTest {
@@ -24,17 +24,9 @@ class ScriptTranscriptTest {
     private record Step(int line, String script, String results) {}
 
     @ParameterizedTest
-    @ValueSource(strings = {"cjson", "cmsgpack", "errors", "functions", "metatables", "numbers", "others", "patterns", "strings",
-        "struct", "syntax", "tables"})
+    @ValueSource(strings = {"cjson", "cmsgpack", "coroutines", "errors", "functions", "metatables", "numbers", "others", "patterns",
+        "strings", "struct", "syntax", "tables"})
     void scriptsHaveTheResultsOfTheirTranscript(String name) throws IOException {
-        ScriptRunner runner = new ScriptRunner();
-        play(name, read(name), runner::run);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = "coroutines")
-    void coroutinesNeedAnExportOfTheJvm(String name) throws IOException {
-        assumeTrue(Continuation.isAvailable(), "run with --add-exports java.base/jdk.internal.vm=ALL-UNNAMED");
         ScriptRunner runner = new ScriptRunner();
         play(name, read(name), runner::run);
     }
@@ -42,8 +34,8 @@ class ScriptTranscriptTest {
     @ParameterizedTest
     @ValueSource(strings = {"cjson", "cmsgpack", "coroutines", "errors", "functions", "metatables", "numbers", "patterns", "strings",
         "struct", "syntax", "tables"})
+    @Tag("system")
     void redisServerGivesTheSameResults(String name) throws IOException {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         try (RedisServer server = RedisServer.start()) {
             play(name, read(name), script -> ScriptRunner.withoutAddresses(
                     server.ask("EVAL", ScriptRunner.WRAPPER, "0", script).text()));

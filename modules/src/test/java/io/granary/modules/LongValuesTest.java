@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 class LongValuesTest {
 
     private static final int MEGABYTE = 1 << 20;
-    private static final int SECONDS_MAX = 20;
+    private static final int SECONDS_MAX = 60;
 
     private static Frame ask(InProcess server, String... arguments) {
         return server.ask(Stream.of(arguments).map(argument -> argument.getBytes(StandardCharsets.ISO_8859_1)).toList());

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.CommandLine;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.Conversation;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -26,10 +28,10 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Random requests for all commands on data get the same replies here as from Redis 8 and Valkey 9, and leave the same data. Only requests
  * that the other server accepts are compared: the transcripts contain the errors.
  */
+@Tag("system")
+@Tag("seeded")
 class NewerServersDifferentialTest {
 
-    private static final int SEEDS = Integer.getInteger("granary.seeds", 100);
-    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
     private static final int REQUESTS = 15;
 
     /** Commands that reply by chance, depend on the time, or show how the server stores or formats a value. */
@@ -89,7 +91,7 @@ class NewerServersDifferentialTest {
         try (RedisServer server = program.start(); InProcess granary = WithModules.server(false, System.currentTimeMillis())) {
             Connection other = server.connection();
             SharedCommands commands = SharedCommands.with(DataCommands.FAMILIES, other, SKIPPED);
-            for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+            for (long seed : Seeds.of(60, 1000)) {
                 List<String> requests = Stream.concat(commands.requests(seed, REQUESTS).stream(), commands.questions().stream())
                         .filter(COMPARABLE).toList();
                 if (difference(requests, other, granary) != null) {

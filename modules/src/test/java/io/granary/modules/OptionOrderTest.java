@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.command.Command;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import io.granary.slots.transcript.RequestsFromSyntax;
 import io.granary.slots.transcript.RequestsFromSyntax.Part;
@@ -13,13 +14,15 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients send the options of a command in any order. */
+@Tag("seeded")
 class OptionOrderTest {
 
     private static final int TRIES = 15;
-    private static final long SEED = Long.getLong("granary.seed", 1);
+    private static final long SEED = Seeds.first();
 
     /** Commands whose options have a fixed order in Redis and Valkey, too. */
     private static final Set<String> FIXED = Set.of("xtrim", "vadd", "zmovemember");

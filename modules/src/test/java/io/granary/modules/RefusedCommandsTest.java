@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.command.Command;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import io.granary.slots.transcript.RequestsFromSyntax;
 import java.util.HashSet;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,10 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class RefusedCommandsTest {
 
-    /** More of them, for a longer run: -Dgranary.seeds=10000. */
-    private static final int SEEDS = Integer.getInteger("granary.seeds", 400);
-
-    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
     private static final int REQUESTS = 50;
 
     /** A document with such a string is a tree. */
@@ -37,11 +35,12 @@ class RefusedCommandsTest {
     }
 
     @Test
+    @Tag("seeded")
     void theyHaveChangedNothing() {
         List<Command<SlotCall>> commands = commands();
         Set<String> done = new HashSet<>();
         try (InProcess server = WithModules.server(false, 1_000_000)) {
-            for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+            for (long seed : Seeds.of(150, 4000)) {
                 server.ask("FLUSHALL");
                 RequestsFromSyntax.DATA.forEach(server::ask);
                 if (seed % 2 == 1) {

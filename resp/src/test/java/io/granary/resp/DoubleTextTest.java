@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -51,8 +52,10 @@ class DoubleTextTest {
     }
 
     @Test
+    @Tag("seeded")
     void everyTextReadsBackAsTheSameDouble() {
-        long seed = Long.getLong("granary.seed", System.nanoTime());
+        long seed = Long.getLong("granary.seed", 1);
+        System.out.println("granary.seed=" + seed);
         RandomGenerator random = new SplittableRandom(seed);
         for (int i = 0; i < 100_000; i++) {
             double value = i % 2 == 0 ? Double.longBitsToDouble(random.nextLong()) : random.nextInt(1_000_000) / 1000.0;

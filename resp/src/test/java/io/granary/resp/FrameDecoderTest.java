@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -126,8 +127,10 @@ class FrameDecoderTest {
     }
 
     @Test
+    @Tag("seeded")
     void noiseIsDecodedOrRefusedAndNothingElse() {
-        long seed = Long.getLong("granary.seed", System.nanoTime());
+        long seed = Long.getLong("granary.seed", 1);
+        System.out.println("granary.seed=" + seed);
         RandomGenerator random = new SplittableRandom(seed);
         String alphabet = "\r\n\r\n\r\n+-:$*%~>,#(=!|_?0123tf:x";
         for (int round = 0; round < 20_000; round++) {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ReplyBufferTest {
@@ -130,8 +131,10 @@ class ReplyBufferTest {
     }
 
     @Test
+    @Tag("seeded")
     void anyOrderOfWritesMarksAndDrainsKeepsTheBytes() {
-        long seed = Long.getLong("granary.seed", System.nanoTime());
+        long seed = Long.getLong("granary.seed", 1);
+        System.out.println("granary.seed=" + seed);
         RandomGenerator random = new SplittableRandom(seed);
         StringBuilder expected = new StringBuilder();
         for (int step = 0; step < 400; step++) {

@@ -5,19 +5,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How bytes are split on their way, and what they are, must not matter: the same requests, no exception, no memory. */
+@Tag("seeded")
 class RequestDecoderFuzzTest {
 
-    private static final long SEED = Long.getLong("granary.seed", new Random().nextLong());
+    private static final long SEED = Long.getLong("granary.seed", 1);
     private static final RequestLimits LIMITS = new RequestLimits(1000, 1024, 64, 1 << 20, true);
     private static final String ALPHABET = "***$$$\r\n\r\n\r\n\r\n0123456789- \"'\\xA\0\u00ff";
 
     private final RandomGenerator random = new SplittableRandom(SEED);
+
+    @BeforeAll
+    static void printSeed() {
+        System.out.println("granary.seed=" + SEED);
+    }
 
     @Test
     void aPipelineCutAtAnyByteIsTheSamePipeline() {

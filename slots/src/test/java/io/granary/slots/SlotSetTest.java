@@ -3,20 +3,23 @@ package io.granary.slots;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.granary.slots.tier.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Sets of slots, beside {@link BitSet}, which says what is right. */
+@Tag("seeded")
 class SlotSetTest {
 
     private static final int ROUNDS = 300;
     private static final int RUNS = 6;
 
-    private final long seed = System.nanoTime();
+    private final long seed = Seeds.first();
     private final Random random = new Random(seed);
 
     /** Some runs of neighbouring slots, which begin and end anywhere, mostly near the borders of words. */

@@ -14,12 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class HttpBackendTest {
 
-    private static final int PATIENCE_MS = 60_000;
+    private static final int TIMEOUT_MS = 60_000;
 
     private static Backend open(int port, String timeout) throws SourceSyntaxException {
         return Backends.open(SourceDefinition.of(
@@ -31,12 +32,13 @@ final class HttpBackendTest {
     }
 
     @Test
+    @Tag("system")
     void aRequestWithoutAnAnswerEndsItsConnection() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
                 Backend backend = open(server.getLocalPort(), "1")) {
             assertThatThrownBy(() -> backend.load(key("a"))).isInstanceOf(SourceException.class).hasMessage("no answer in 1000 ms");
             try (Socket connection = server.accept()) {
-                connection.setSoTimeout(PATIENCE_MS);
+                connection.setSoTimeout(TIMEOUT_MS);
                 // this only returns when the other side has closed the connection
                 assertThat(connection.getInputStream().readAllBytes()).asString(StandardCharsets.US_ASCII).startsWith("GET /a ");
             }
@@ -85,6 +87,7 @@ final class HttpBackendTest {
     }
 
     @Test
+    @Tag("system")
     void aSilentConnectionIsReplacedAfterTheFirstRequestWithoutAnAnswer(@TempDir Path folder) throws Exception {
         try (Http2Server server = new Http2Server(100, folder); Backend backend = open(server, "3")) {
             // the first handshake of a JVM may take seconds

@@ -6,6 +6,7 @@ import io.granary.modules.WithModules;
 import io.granary.resp.Frame;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -15,6 +16,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,7 +25,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BloomFilterTest {
 
     private static final int ITEMS_AT_ONCE = 1000;
-    private static final int SEEDS = 5;
 
     private final InProcess server = WithModules.server(false, 0);
 
@@ -111,8 +112,9 @@ class BloomFilterTest {
     /** @param most the highest share of false positives. In RedisBloom, small filters have more of them than in theory */
     @ParameterizedTest
     @CsvSource({"0.01, 5000, 20000, 0.01", "0.1, 20000, 20000, 0.1", "0.001, 100, 40000, 0.002"})
+    @Tag("seeded")
     void noItemIsEverMissingAndFewOthersAreFound(double error, int capacity, int items, double most) {
-        for (long seed = 1; seed <= SEEDS; seed++) {
+        for (long seed : Seeds.of(1, 10)) {
             Random random = new Random(seed);
             server.ask("DEL k");
             server.ask("BF.RESERVE k " + error + " " + capacity);

@@ -7,18 +7,18 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.granary.modules.WithModules;
 import io.granary.resp.Frame;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Random changes of random documents have the result that the same change has on a tree of Jackson's. */
+@Tag("seeded")
 class JsonDifferentialTest {
-
-    /** More of them, for a longer run: -Dgranary.json.seeds=1000. */
-    private static final int SEEDS = Integer.getInteger("granary.json.seeds", 40);
 
     private static final int CHANGES = 250;
 
@@ -29,7 +29,7 @@ class JsonDifferentialTest {
     @ValueSource(ints = {10, 3000})
     void everyChangeIsThatOfATree(int textMax) throws Exception {
         int large = 0;
-        for (long seed = 1; seed <= SEEDS; seed++) {
+        for (long seed : Seeds.of(6, 100)) {
             try (InProcess server = WithModules.server(false, 0)) {
                 large += run(server, seed, textMax);
             }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.modules.WithModules;
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -13,15 +14,17 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Arrays of floats take four bytes for each number, and no client sees a difference. */
+@Tag("seeded")
 class ShortNumbersTest {
 
     private static final int DIMENSION = 1536;
     private static final int HEADER_BYTES = 9;
     private static final int ROUNDS = 300;
-    private static final long SEED = System.nanoTime();
+    private static final long SEED = Seeds.first();
 
     private final InProcess server = WithModules.server(false, 0);
     private final Random random = new Random(SEED);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.modules.WithModules;
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -17,23 +18,21 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Changes keys at random, in every way that commands have. Each search finds exactly the keys that a look at all of them finds. */
+@Tag("seeded")
 class RandomSearchTest {
 
-    /** More of them, for a longer run: -Dgranary.seeds=1000. */
-    private static final int SEEDS = Integer.getInteger("granary.seeds", 15);
-    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
     private static final int STEPS = 300;
     private static final int KEYS = 12;
     private static final List<String> TAGS = List.of("red", "green", "blue");
     private static final List<String> VECTORS = List.of("aaaabbbb", "bbbbaaaa", "bbbbbbbb", "aaaacccc");
 
-    static LongStream seeds() {
-        return LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS);
+    static long[] seeds() {
+        return Seeds.of(6, 100);
     }
 
     /** A query, and which hashes it has to find. */

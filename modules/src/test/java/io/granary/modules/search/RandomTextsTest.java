@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.modules.WithModules;
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -15,18 +16,16 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Searches texts at random with all operators. Each search finds exactly the texts that a look at all of them finds. */
+@Tag("seeded")
 class RandomTextsTest {
 
-    /** More of them, for a longer run: -Dgranary.seeds=1000. */
-    private static final int SEEDS = Integer.getInteger("granary.seeds", 20);
-    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
     private static final int STEPS = 200;
     private static final int KEYS = 20;
     private static final int WORDS_MAX = 8;
@@ -41,8 +40,8 @@ class RandomTextsTest {
 
     private final Map<String, Map<String, String>> hashes = new TreeMap<>();
 
-    static LongStream seeds() {
-        return LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS);
+    static long[] seeds() {
+        return Seeds.of(4, 100);
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -148,9 +149,20 @@ class VectorGraphSearchTest {
         assertThat(found.items().stream().map(Frame::text)).containsExactly("1", "b");
     }
 
+    @Test
+    @Tag("system")
+    void theGraphFindsWhatAnExactSearchFinds() {
+        compareWhileKeysChange("COSINE");
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"COSINE", "L2", "IP"})
-    void theGraphFindsWhatALookAtAllVectorsFinds(String metric) {
+    @ValueSource(strings = {"L2", "IP"})
+    @Tag("soak")
+    void theGraphAlsoFindsItWithOtherMetrics(String metric) {
+        compareWhileKeysChange(metric);
+    }
+
+    private void compareWhileKeysChange(String metric) {
         create(metric);
         for (int i = 0; i < DOCUMENTS; i++) {
             write(i);

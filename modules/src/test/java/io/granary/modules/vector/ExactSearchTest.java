@@ -8,6 +8,7 @@ import io.granary.modules.vector.graph.GraphSearch;
 import io.granary.modules.vector.graph.VectorGraph;
 import io.granary.resp.Frame;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import io.granary.slots.tree.ElementTree;
 import io.granary.slots.tree.Trees;
@@ -18,8 +19,9 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A search with TRUTH, while the vector set changes between its steps. */
 class ExactSearchTest {
@@ -61,8 +63,13 @@ class ExactSearchTest {
         return new VectorGraph(tree);
     }
 
+    static long[] seeds() {
+        return Seeds.of(1, 8);
+    }
+
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
+    @MethodSource("seeds")
+    @Tag("seeded")
     void elementsThatStayAreFound(long seed) {
         Random random = new Random(seed);
         ExactSearch search = new ExactSearch(open(), new float[] {1, 0}, WANTED);

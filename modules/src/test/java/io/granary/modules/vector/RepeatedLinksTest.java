@@ -6,6 +6,7 @@ import io.granary.modules.WithModules;
 import io.granary.resp.Frame;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.CommandLine;
 import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -68,7 +70,9 @@ class RepeatedLinksTest {
     /** With M 4, most elements have no room for further links, so others are given up. */
     @ParameterizedTest
     @CsvSource({"1, Q8", "2, NOQUANT", "3, BIN", "4, Q8"})
-    void aReplicaHasTheSameLinks(long seed, String quantization) {
+    @Tag("seeded")
+    void aReplicaHasTheSameLinks(int row, String quantization) {
+        long seed = Seeds.ofRow(row);
         Random random = new Random(seed);
         for (int i = 0; i < CHANGES; i++) {
             int name = random.nextInt(NAMES);

@@ -4,14 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.modules.WithModules;
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The links of a vector set after random changes. */
 class VectorGraphTest {
@@ -42,9 +44,14 @@ class VectorGraphTest {
         return "VALUES 3 " + random.nextInt(-4, 5) + " " + random.nextInt(-4, 5) + " " + random.nextInt(-4, 5);
     }
 
+    static long[] seeds() {
+        return Seeds.of(2, 10);
+    }
+
     /** With M 4, most elements have no room for further links. */
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4})
+    @MethodSource("seeds")
+    @Tag("seeded")
     void linksGoBothWaysAndLeadToEveryElement(long seed) {
         Random random = new Random(seed);
         Set<Integer> names = new TreeSet<>();

@@ -14,6 +14,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What is written to an incremental file is read again, whatever part of it is missing; and no changed byte is. */
@@ -235,11 +237,21 @@ class IncrementTest {
     }
 
     @Test
+    void noChangedBitIsRead() throws IOException {
+        assertEachChangeIsRefused(1, 2, 4, 8, 16, 32, 64, 128, 255);
+    }
+
+    @Test
+    @Tag("soak")
     void noChangedByteIsRead() throws IOException {
+        assertEachChangeIsRefused(IntStream.range(1, 256).toArray());
+    }
+
+    private void assertEachChangeIsRefused(int... changes) throws IOException {
         write(0, SET, PING, TRANSACTION);
         byte[] content = file.toByteArray();
         for (int at = 0; at < content.length; at++) {
-            for (int change = 1; change < 256; change++) {
+            for (int change : changes) {
                 byte[] changed = content.clone();
                 changed[at] ^= (byte) change;
                 String where = "byte " + at + " changed by " + change;

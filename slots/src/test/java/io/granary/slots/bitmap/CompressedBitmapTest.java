@@ -9,16 +9,19 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compressed bitmaps give the same answers as strings with the same bits. */
+@Tag("seeded")
 final class CompressedBitmapTest {
 
     private static final long NOW_MS = 1_700_000_000_000L;
@@ -26,7 +29,7 @@ final class CompressedBitmapTest {
     private static final List<String> OPERATIONS = List.of("AND", "OR", "XOR", "DIFF", "DIFF1", "ANDOR", "ONE");
 
     static long[] seeds() {
-        return new Random().longs(3).toArray();
+        return Seeds.of(1, 20);
     }
 
     private static InProcess server(boolean compressing) {

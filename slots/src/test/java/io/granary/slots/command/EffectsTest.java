@@ -6,12 +6,14 @@ import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
 import io.granary.resp.RequestLimits;
 import io.granary.slots.keyspace.StandaloneDatabases;
+import io.granary.slots.tier.Seeds;
 import java.io.ByteArrayOutputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class EffectsTest {
@@ -91,8 +93,9 @@ class EffectsTest {
     }
 
     @Test
+    @Tag("seeded")
     void anyRequestIsRepeated() {
-        long seed = System.nanoTime();
+        long seed = Seeds.first();
         Random random = new Random(seed);
         for (int round = 0; round < 2_000; round++) {
             String[] words = new String[1 + random.nextInt(12)];

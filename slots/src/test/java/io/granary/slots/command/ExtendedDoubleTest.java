@@ -1,11 +1,11 @@
 package io.granary.slots.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.RedisServer;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ExtendedDoubleTest {
@@ -51,8 +51,9 @@ class ExtendedDoubleTest {
     }
 
     @Test
+    @Tag("system")
+    @Tag("seeded")
     void sumsAreThoseOfRedisServer() {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         Random random = new Random(SEED);
         try (RedisServer redis = RedisServer.start()) {
             for (int i = 0; i < SUMS; i++) {

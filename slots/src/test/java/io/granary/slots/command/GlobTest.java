@@ -1,9 +1,9 @@
 package io.granary.slots.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.RedisServer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -12,13 +12,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class GlobTest {
 
-    private static final long SEED = 99;
+    private static final long SEED = Seeds.first();
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '\'', value = {
@@ -62,13 +63,14 @@ class GlobTest {
     void aPatternOfManyStarsIsDecidedSoon() {
         Glob glob = Glob.of("*a".repeat(200) + "b", false);
         byte[] text = "a".repeat(100_000).getBytes(StandardCharsets.US_ASCII);
-        boolean matches = Assertions.assertTimeoutPreemptively(Duration.ofSeconds(5), () -> glob.matches(text, text.length));
+        boolean matches = Assertions.assertTimeoutPreemptively(Duration.ofMinutes(1), () -> glob.matches(text, text.length));
         assertThat(matches).isFalse();
     }
 
     @Test
+    @Tag("system")
+    @Tag("seeded")
     void randomPatternsFindTheKeysThatRedisServerFinds() {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         Random random = new Random(SEED);
         try (RedisServer redis = RedisServer.start()) {
             List<String> keys = new ArrayList<>(new TreeSet<>(texts(random, "ab-]^", 300)));

@@ -1,7 +1,6 @@
 package io.granary.slots.commands;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.resp.Frame;
 import io.granary.slots.command.Command;
@@ -16,11 +15,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares what our table tells of the commands with what a redis-server tells. */
+@Tag("system")
 class CommandTableLiveTest {
 
     private static RedisServer redis;
@@ -35,7 +36,6 @@ class CommandTableLiveTest {
 
     @BeforeAll
     static void startRedis() {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         redis = RedisServer.start();
     }
 

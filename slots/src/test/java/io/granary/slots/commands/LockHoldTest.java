@@ -12,6 +12,7 @@ import java.lang.management.ThreadMXBean;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
  * counts is the processor time of the fastest of some tries: other work on the machine does not matter, and any work on all fields
  * would take some milliseconds each time.
  */
+@Tag("system")
 class LockHoldTest {
 
     private static final int FIELDS = 300_000;

@@ -1,8 +1,8 @@
 package io.granary.slots.hyperloglog;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.CommandLine;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.Conversation;
@@ -10,6 +10,7 @@ import io.granary.slots.transcript.InProcess;
 import io.granary.slots.transcript.RedisServer;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** HyperLogLogs that grow from nothing to the dense form have the bytes that redis-server gives them. */
@@ -31,11 +32,12 @@ final class HyperLogLogTest {
     }
 
     @Test
+    @Tag("system")
+    @Tag("seeded")
     void theyHaveTheBytesOfRedis() {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         try (RedisServer server = RedisServer.start(); InProcess granary = new InProcess(false, System.currentTimeMillis())) {
             Connection redis = server.connection();
-            for (long seed = 1; seed <= 10; seed++) {
+            for (long seed : Seeds.of(10, 50)) {
                 SplittableRandom random = new SplittableRandom(seed);
                 ask("FLUSHALL", redis, granary);
                 for (int i = 0; i < STEPS; i++) {

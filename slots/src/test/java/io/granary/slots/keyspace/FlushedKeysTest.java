@@ -2,12 +2,14 @@ package io.granary.slots.keyspace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.slots.tier.Seeds;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FlushedKeysTest {
@@ -227,8 +229,9 @@ class FlushedKeysTest {
 
     /** Flushes of keys that are kept or not, with snapshots and undone in part, never lose count of the memory. */
     @Test
+    @Tag("seeded")
     void theMemoryIsCountedExactlyInAnyOrder() {
-        long seed = System.nanoTime();
+        long seed = Seeds.first();
         Random random = new Random(seed);
         try (Fixture fixture = new Fixture(true, 1)) {
             FlushedKeys flushed = fixture.keyspace.flushed();

@@ -3,6 +3,8 @@ package io.granary.slots.keyspace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.memory.Layouts;
+import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.tree.CutNote;
 import io.granary.slots.tree.FieldEntry;
 import io.granary.slots.tree.FieldTree;
@@ -13,6 +15,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LargeValuesTest {
 
     private static final int DATABASES = 2;
-    private static final int OPERATIONS = 8_000;
+    private static final int OPERATIONS = Tier.size(4_000, 8_000);
     private static final int KEYS = 12;
     private static final int MEMBERS = 3_000;
 
@@ -279,7 +282,9 @@ class LargeValuesTest {
 
     @ParameterizedTest
     @CsvSource({"1, false", "2, true", "3, false"})
-    void aSnapshotHasTheLargeValuesOfItsCutAndNoByteIsLost(long seed, boolean clustered) {
+    @Tag("seeded")
+    void aSnapshotHasTheLargeValuesOfItsCutAndNoByteIsLost(int row, boolean clustered) {
+        long seed = Seeds.ofRow(row);
         try (Fixture fixture = new Fixture(clustered, DATABASES)) {
             Run run = new Run(fixture, seed);
             for (int i = 0; i < OPERATIONS; i++) {

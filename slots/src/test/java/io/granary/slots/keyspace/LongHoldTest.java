@@ -51,7 +51,7 @@ class LongHoldTest {
         Thread other = new Thread(() -> {
             try {
                 task.run();
-            } catch (HeldLongException e) {
+            } catch (HeldLongException | AssertionError e) {
                 failure.set(e);
             }
         });

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.slots.memory.Layouts;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.tree.Trees;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -116,9 +118,9 @@ class MemoryGroupsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("seeded")
     void theSumsStayExactWhateverHappensToKeysAndGroups(boolean clustered) {
-        long seed = new Random().nextLong();
-        System.out.println("seed " + seed);
+        long seed = Seeds.first();
         Random random = new Random(seed);
         try (Fixture fixture = new Fixture(clustered)) {
             Keyspace keyspace = fixture.keyspace;

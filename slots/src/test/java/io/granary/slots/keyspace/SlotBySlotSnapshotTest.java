@@ -5,14 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
+import io.granary.slots.tier.Seeds;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Snapshots that read each slot when the walk reaches it, while a follower applies the later changes. */
 class SlotBySlotSnapshotTest {
@@ -94,8 +96,13 @@ class SlotBySlotSnapshotTest {
         }
     }
 
+    static long[] seeds() {
+        return Seeds.of(2, 12);
+    }
+
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5})
+    @MethodSource("seeds")
+    @Tag("seeded")
     void theCopyAndTheChangesBehindItAreTheWhole(long seed) {
         Random random = new Random(seed);
         try (Fixture fixture = new Fixture(true)) {

@@ -2,15 +2,17 @@ package io.granary.slots.keyspace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.slots.tier.Seeds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class SlotStoreTest {
 
@@ -24,12 +26,17 @@ class SlotStoreTest {
 
     private record Expected(String value, long expiryMs) {}
 
+    static long[] seeds() {
+        return Seeds.of(1, 10);
+    }
+
     /**
      * Everything a store can do, in random order, compared with a map; keys come and go in waves so that tables move
      * both ways.
      */
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4})
+    @MethodSource("seeds")
+    @Tag("seeded")
     void itBehavesAsAMap(long seed) {
         Random random = new Random(seed);
         Map<String, Expected> model = new HashMap<>();

@@ -3,12 +3,15 @@ package io.granary.slots.keyspace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.memory.Layouts;
+import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -16,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SnapshotModelTest {
 
     private static final int DATABASES = 3;
-    private static final int OPERATIONS = 60_000;
+    private static final int OPERATIONS = Tier.size(20_000, 60_000);
     private static final int WAVE = 9_000;
 
     private record Expected(String value, long expiryMs, int encoding) {}
@@ -286,7 +289,9 @@ class SnapshotModelTest {
 
     @ParameterizedTest
     @CsvSource({"1, false", "2, true", "3, false", "4, true"})
-    void aSnapshotIsTheStateAtItsCutWhateverHappensMeanwhile(long seed, boolean clustered) {
+    @Tag("seeded")
+    void aSnapshotIsTheStateAtItsCutWhateverHappensMeanwhile(int row, boolean clustered) {
+        long seed = Seeds.ofRow(row);
         try (Fixture fixture = new Fixture(clustered, DATABASES)) {
             Run run = new Run(fixture, seed);
             for (int i = 0; i < OPERATIONS; i++) {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -150,9 +151,19 @@ class SnapshotTest {
     }
 
     /** At every point of moves to larger and smaller tables, as no write comes in between that would drive them on. */
+    @Test
+    void nothingIsLeftOutWhileATableMoves() {
+        growAndShrink(12_000);
+    }
+
     @ParameterizedTest
-    @ValueSource(ints = {12_000, 17_000, 23_000})
-    void nothingIsLeftOutWhileATableMoves(int keys) {
+    @ValueSource(ints = {17_000, 23_000})
+    @Tag("soak")
+    void nothingIsLeftOutWhileALargerTableMoves(int keys) {
+        growAndShrink(keys);
+    }
+
+    private static void growAndShrink(int keys) {
         try (Fixture fixture = new Fixture(false)) {
             SlotStore store = fixture.only();
             int key = 0;

@@ -3,22 +3,25 @@ package io.granary.slots.list;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands on lists that grow beyond a packed value and shrink again, in random order, compared with lists of Java. */
+@Tag("seeded")
 class LargeListTest {
 
     private static final List<String> KEYS = List.of("a", "b", "c");
     private static final int OPERATIONS = 4_000;
 
     private final InProcess server = new InProcess(false, 0);
-    private final Random random = new Random(9);
+    private final Random random = new Random(Seeds.first());
     private final TreeMap<String, List<String>> model = new TreeMap<>();
     private int large;
 

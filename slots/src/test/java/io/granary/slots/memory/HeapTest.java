@@ -3,6 +3,7 @@ package io.granary.slots.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.granary.slots.tier.Seeds;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
@@ -11,9 +12,10 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class HeapTest {
 
@@ -43,8 +45,13 @@ class HeapTest {
         }
     }
 
+    static long[] seeds() {
+        return Seeds.of(3, 8);
+    }
+
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
+    @MethodSource("seeds")
+    @Tag("seeded")
     void blocksNeverOverlapAndAllIsAccountedFor(long seed) {
         Random random = new Random(seed);
         Heap[] heaps = {new Heap(memory), new Heap(memory)};

@@ -2,11 +2,13 @@ package io.granary.slots.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.slots.tier.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PageAllocatorTest {
@@ -39,11 +41,12 @@ class PageAllocatorTest {
     }
 
     @Test
+    @Tag("seeded")
     void allUnusedMemoryIsGivenBackInTheEnd() {
         List<Integer> each = allocate();
         int kept = pages.allocate(1, PageTable.RUN, false);
         each.addAll(allocate());
-        long seed = System.nanoTime();
+        long seed = Seeds.first();
         Collections.shuffle(each, new Random(seed));
         each.forEach(pages::free);
         while (pages.trim()) {

@@ -3,6 +3,8 @@ package io.granary.slots.set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import java.util.HashMap;
 import java.util.List;
@@ -12,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -20,7 +23,7 @@ class ExpiringSetTest {
 
     private static final long START_MS = 1_700_000_000_000L;
     private static final long NEVER = Long.MAX_VALUE;
-    private static final int OPERATIONS = 500;
+    private static final int OPERATIONS = Tier.size(200, 500);
 
     private final InProcess server = new InProcess(false, START_MS);
     private final Map<String, Map<String, Long>> model = new HashMap<>(Map.of("a", new HashMap<>(), "b", new HashMap<>()));
@@ -121,7 +124,9 @@ class ExpiringSetTest {
 
     @ParameterizedTest
     @CsvSource({"1, 40", "2, 40", "3, 3000"})
-    void eachMemberIsThereUntilItExpires(long seed, int differentNames) {
+    @Tag("seeded")
+    void eachMemberIsThereUntilItExpires(int row, int differentNames) {
+        long seed = Seeds.ofRow(row);
         random = new Random(seed);
         names = differentNames;
         try (server) {

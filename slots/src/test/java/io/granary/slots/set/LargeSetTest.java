@@ -3,6 +3,8 @@ package io.granary.slots.set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import java.util.HashSet;
 import java.util.List;
@@ -13,17 +15,19 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands on sets that grow beyond a packed value and shrink again, in random order, compared with sets of Java. */
+@Tag("seeded")
 class LargeSetTest {
 
     private static final List<String> KEYS = List.of("a", "b", "c", "d");
     private static final int MEMBERS = 3_000;
-    private static final int OPERATIONS = 2_000;
+    private static final int OPERATIONS = Tier.size(700, 2_000);
 
     private final InProcess server = new InProcess(false, 0);
-    private final Random random = new Random(5);
+    private final Random random = new Random(Seeds.first());
     private final TreeMap<String, Set<String>> model = new TreeMap<>();
     private int large;
 

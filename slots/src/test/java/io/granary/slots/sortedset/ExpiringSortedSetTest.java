@@ -6,6 +6,8 @@ import io.granary.resp.DoubleText;
 import io.granary.resp.Frame;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
+import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,6 +19,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,7 +32,7 @@ class ExpiringSortedSetTest {
 
     private static final long START_MS = 1_700_000_000_000L;
     private static final long NEVER = Long.MAX_VALUE;
-    private static final int OPERATIONS = 300;
+    private static final int OPERATIONS = Tier.size(120, 300);
 
     private record Facts(double score, long expiryMs) {}
 
@@ -142,7 +145,9 @@ class ExpiringSortedSetTest {
 
     @ParameterizedTest
     @CsvSource({"1, 40, REMOVED", "2, 40, HIDDEN", "3, 1500, REMOVED", "4, 1500, HIDDEN"})
-    void eachMemberIsThereUntilItExpires(long seed, int differentNames, ExpiredKeys reads) {
+    @Tag("seeded")
+    void eachMemberIsThereUntilItExpires(int row, int differentNames, ExpiredKeys reads) {
+        long seed = Seeds.ofRow(row);
         random = new Random(seed);
         names = differentNames;
         try (server) {

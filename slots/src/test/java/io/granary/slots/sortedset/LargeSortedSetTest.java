@@ -3,6 +3,8 @@ package io.granary.slots.sortedset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -13,17 +15,19 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands on sorted sets that grow beyond a packed value and shrink again, in random order, compared with maps of Java. */
+@Tag("seeded")
 class LargeSortedSetTest {
 
     private static final List<String> KEYS = List.of("a", "b", "c", "d");
     private static final int MEMBERS = 3_000;
-    private static final int OPERATIONS = 1_000;
+    private static final int OPERATIONS = Tier.size(350, 1_000);
 
     private final InProcess server = new InProcess(false, 0);
-    private final Random random = new Random(11);
+    private final Random random = new Random(Seeds.first());
     private final TreeMap<String, Map<String, Double>> model = new TreeMap<>();
     private int large;
 

@@ -3,22 +3,24 @@ package io.granary.slots.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Random;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Groups that read the same stream at different places, while entries are added and deleted. */
 class StreamReadersTest {
 
-    private static final int SEEDS = 2;
     private static final int STEPS = 3000;
 
     @Test
+    @Tag("seeded")
     void eachGroupReadsTheEntriesBehindItsLastOneWhereverOthersHaveStopped() {
-        for (long seed = 1; seed <= SEEDS; seed++) {
+        for (long seed : Seeds.of(2, 20)) {
             Random random = new Random(seed);
             NavigableSet<Long> entries = new TreeSet<>();
             try (InProcess server = new InProcess(false, 1_000_000)) {

@@ -17,4 +17,9 @@ public enum Tier {
     public static Tier current() {
         return valueOf(System.getProperty("granary.tier", "any").toUpperCase(Locale.ROOT));
     }
+
+    /** A size or a count that is larger in the soak run. The test needs the tag {@code seeded} to be a part of this run. */
+    public static int size(int usual, int inSoak) {
+        return current() == SOAK ? inSoak : usual;
+    }
 }

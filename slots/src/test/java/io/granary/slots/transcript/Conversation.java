@@ -22,6 +22,11 @@ public interface Conversation extends AutoCloseable {
     /** The version that the server's texts are those of, such as {@code 7.0} or {@code 7.4}; that of Valkey if it is one. */
     String version();
 
+    /** A clock that runs as that of the server does. Only differences of its values have a meaning. */
+    default long nanos() {
+        return System.nanoTime();
+    }
+
     /** Whether this is a valkey-server. */
     default boolean isValkey() {
         return false;

@@ -1,19 +1,20 @@
 package io.granary.slots.transcript;
 
 import static org.junit.jupiter.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random requests get the same replies and leave the same data here and in redis-server. */
+@Tag("system")
+@Tag("seeded")
 class DifferentialTest {
 
-    private static final int SEEDS = Integer.getInteger("granary.seeds", 150);
-    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
     private static final int REQUESTS = 120;
 
     @Test
@@ -38,11 +39,10 @@ class DifferentialTest {
     }
 
     private static void compare(Generator generator) {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         try (RedisServer server = RedisServer.start();
                 InProcess granary = new InProcess(false, System.currentTimeMillis())) {
             Connection redis = server.connection();
-            for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+            for (long seed : Seeds.of(50, 1000)) {
                 configure(seed, redis, granary);
                 List<String> requests = generator.next(seed, REQUESTS);
                 if (difference(requests, redis, granary) != null) {

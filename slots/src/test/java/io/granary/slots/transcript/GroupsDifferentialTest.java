@@ -1,20 +1,21 @@
 package io.granary.slots.transcript;
 
 import static org.junit.jupiter.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random requests on consumer groups get the same replies and leave the same groups here and in redis-server. */
+@Tag("system")
+@Tag("seeded")
 class GroupsDifferentialTest {
 
-    private static final int SEEDS = Integer.getInteger("granary.seeds", 75);
-    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
     private static final int REQUESTS = 150;
 
     /** Redis 7 counts deleted entries as entries that a group has not read. */
@@ -24,7 +25,6 @@ class GroupsDifferentialTest {
 
     @Test
     void randomRequestsOnGroupsAreAnsweredAsByRedisServer() {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         compare(RedisServer.start());
     }
 
@@ -37,7 +37,7 @@ class GroupsDifferentialTest {
     private void compare(RedisServer reference) {
         try (RedisServer server = reference; InProcess granary = new InProcess(false, System.currentTimeMillis())) {
             Connection redis = server.connection();
-            for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+            for (long seed : Seeds.of(40, 500)) {
                 List<String> requests = new RandomGroupCommands(seed).next(REQUESTS);
                 if (difference(requests, redis, granary) != null) {
                     List<String> shrunk = Shrinking.of(requests, less -> difference(less, redis, granary) != null);

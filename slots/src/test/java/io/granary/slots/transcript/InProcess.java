@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -192,6 +193,11 @@ public final class InProcess implements Conversation {
     /** Lets time pass. */
     public void advance(long ms) {
         nowMs += ms;
+    }
+
+    @Override
+    public long nanos() {
+        return TimeUnit.MILLISECONDS.toNanos(nowMs);
     }
 
     /** Replaces the settings of the calls to come. */

@@ -1,18 +1,19 @@
 package io.granary.slots.transcript;
 
 import static org.junit.jupiter.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.granary.slots.tier.Seeds;
 import java.util.List;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random requests are told to replicas as redis-server tells them. */
+@Tag("system")
+@Tag("seeded")
 class PropagationDifferentialTest {
 
-    private static final int SEEDS = Integer.getInteger("granary.seeds", 100);
-    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
     private static final int REQUESTS = 150;
     private static final String END = "the-end";
 
@@ -29,14 +30,13 @@ class PropagationDifferentialTest {
     }
 
     private void compare(LongFunction<List<String>> generator) {
-        assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
         try (RedisServer server = RedisServer.start("--repl-diskless-sync", "no", "--repl-ping-replica-period", "3600");
                 ReplicaStream stream = ReplicaStream.of(server.port());
                 InProcess granary = new InProcess(false, System.currentTimeMillis())) {
             granary.record();
             // from here on both streams are in the same database
             difference(List.of(), server, stream, granary);
-            for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+            for (long seed : Seeds.of(50, 500)) {
                 List<String> requests = generator.apply(seed);
                 if (difference(requests, server, stream, granary) != null) {
                     List<String> shrunk =

@@ -20,7 +20,6 @@ public final class RedisServer implements AutoCloseable {
 
     private static final String REDIS = "redis-server";
     private static final long START_MS_MAX = 30_000;
-    private static final int STARTS_MAX = 3;
     private static final long RETRY_MS = 2;
 
     private final Process process;
@@ -60,15 +59,10 @@ public final class RedisServer implements AutoCloseable {
 
     /** As {@link #start}, another program. */
     public static RedisServer run(String program, String... directives) {
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return startOn(FreePorts.next(), Programs.find(program).toString(), directives);
-            } catch (IOException e) {
-                // another process may have taken the port in the meantime
-                if (attempt == STARTS_MAX) {
-                    throw new UncheckedIOException(e);
-                }
-            }
+        try {
+            return startOn(FreePorts.next(), Programs.find(program).toString(), directives);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -9,6 +9,7 @@ import io.granary.slots.keyspace.SnapshotVisitor;
 import io.granary.slots.keyspace.SnapshotWalk;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.tree.CutNote;
 import io.granary.slots.types.PackedParts;
 import java.io.ByteArrayOutputStream;
@@ -18,12 +19,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Snapshots show streams and their groups as they were at the cut, whatever random commands change meanwhile. */
+@Tag("seeded")
 class StreamSnapshotTest {
 
-    private static final int SEEDS = 30;
     private static final int REQUESTS = 300;
     private static final int SNAPSHOTS = 10;
 
@@ -94,7 +96,7 @@ class StreamSnapshotTest {
 
     @Test
     void aSnapshotShowsStreamsAsTheyWereAtTheCut() {
-        for (long seed = 1; seed <= SEEDS; seed++) {
+        for (long seed : Seeds.of(4, 100)) {
             try (InProcess server = new InProcess(false, 1_000_000);
                     PackedParts now = new PackedParts(server.kinds(), server.keyspace().newTrees());
                     PackedParts atTheCut = new PackedParts(server.kinds(), server.keyspace().newTrees())) {

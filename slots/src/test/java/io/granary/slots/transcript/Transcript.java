@@ -14,6 +14,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -27,13 +30,15 @@ import java.util.stream.Stream;
  * &gt; KEYS *
  * (in any order)
  * 1) "a"
- * &gt; PTTL a
- * ~ \(integer\) 99\d\d\d
+ * &gt; RANDOMKEY
+ * ~ "[ab]"
  * </pre>
  *
- * <p>A line with {@code >} is a request, quoted as for redis-cli; the lines behind it, up to an empty line, a comment, a
+ * <p>A line with {@code >} is a request, quoted as for redis-cli; the lines after it, up to an empty line, a comment, a
  * directive or the next request, are the reply as redis-cli shows it. {@code (in any order)} lets the elements of a flat
- * array come in any order, and a reply behind {@code ~} is a regular expression. From the second line on, {@code ~} is for one line. Directives:
+ * array come in any order, and a reply after {@code ~} is a regular expression. From the second line on, {@code ~} is for one line.
+ * The reply of TTL, PTTL, HTTL and the like is written as if no time passed. It may be less by the time since the transcript began.
+ * Directives:
  *
  * <ul>
  *   <li>{@code @since 7.4}: the next request is only for servers with the texts of this version or a later one;
@@ -51,6 +56,8 @@ public final class Transcript {
 
     private static final String ANY_ORDER = "(in any order)";
     private static final String PATTERN = "~ ";
+    private static final Pattern TTL_REQUEST = Pattern.compile("(?i)[HSZ]?(P?)TTL .*");
+    private static final Pattern TTL_REPLY = Pattern.compile("(.*\\(integer\\) )(\\d+)");
 
     private sealed interface Step {}
 
@@ -181,12 +188,13 @@ public final class Transcript {
 
     /** Holds the conversation, from an empty server on; fails on the first reply that differs. */
     public void play(Conversation server) {
+        long beganNanos = server.nanos();
         server.resp3(false);
         server.ask(CommandLine.split("SELECT 0"));
         server.ask(CommandLine.split("FLUSHALL"));
         for (Step step : steps) {
             switch (step) {
-                case Exchange exchange -> play(exchange, server);
+                case Exchange exchange -> play(exchange, server, beganNanos);
                 case Protocol(boolean resp3) -> server.resp3(resp3);
                 case Setting(String directive, String value, Servers servers) -> {
                     if (servers.include(server)) {
@@ -217,26 +225,49 @@ public final class Transcript {
             }));
             exchanges.add(step instanceof Exchange exchange ? exchange : null);
         }
+        long beganNanos = server.nanos();
         List<Frame> replies = server.askAll(requests);
+        long passedNanos = server.nanos() - beganNanos;
         for (int i = 0; i < replies.size(); i++) {
             if (exchanges.get(i) != null) {
-                check(exchanges.get(i), replies.get(i));
+                check(exchanges.get(i), replies.get(i), passedNanos);
             }
         }
     }
 
-    private void play(Exchange exchange, Conversation server) {
+    private void play(Exchange exchange, Conversation server, long beganNanos) {
         if (exchange.servers.include(server)) {
-            check(exchange, server.ask(CommandLine.split(exchange.request)));
+            Frame reply = server.ask(CommandLine.split(exchange.request));
+            check(exchange, reply, server.nanos() - beganNanos);
         }
     }
 
-    private void check(Exchange exchange, Frame reply) {
+    private void check(Exchange exchange, Frame reply, long passedNanos) {
         List<String> answer = List.of(CliText.of(reply).split("\n"));
-        if (!matches(exchange.reply, answer)) {
+        if (!matches(exchange.reply, answer) && !matchesAsTtl(exchange, answer, passedNanos)) {
             throw new AssertionError(name + ":" + exchange.line + ": > " + exchange.request
                     + "\nexpected:\n" + String.join("\n", exchange.reply) + "\nreceived:\n" + String.join("\n", answer));
         }
+    }
+
+    private static boolean matchesAsTtl(Exchange exchange, List<String> answer, long passedNanos) {
+        Matcher request = TTL_REQUEST.matcher(exchange.request);
+        if (!request.matches() || answer.size() != exchange.reply.size()) {
+            return false;
+        }
+        TimeUnit unit = request.group(1).isEmpty() ? TimeUnit.SECONDS : TimeUnit.MILLISECONDS;
+        long passed = Math.ceilDiv(passedNanos, unit.toNanos(1));
+        return IntStream.range(0, answer.size()).allMatch(i -> matchesAsTtl(exchange.reply.get(i), answer.get(i), passed));
+    }
+
+    private static boolean matchesAsTtl(String expected, String line, long passed) {
+        Matcher written = TTL_REPLY.matcher(expected);
+        Matcher received = TTL_REPLY.matcher(line);
+        if (!written.matches() || !received.matches()) {
+            return expected.equals(line);
+        }
+        long lost = Long.parseLong(written.group(2)) - Long.parseLong(received.group(2));
+        return written.group(1).equals(received.group(1)) && lost >= 0 && lost <= passed;
     }
 
     private static boolean matches(List<String> expected, List<String> answer) {

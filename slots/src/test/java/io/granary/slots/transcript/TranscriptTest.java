@@ -1,17 +1,18 @@
 package io.granary.slots.transcript;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Every transcript gets its replies here and from redis-server. */
 class TranscriptTest {
+
+    private static final long NOW_MS = 1_780_000_000_000L;
 
     static List<Transcript> standalone() {
         return Transcript.in("/transcripts");
@@ -29,7 +30,7 @@ class TranscriptTest {
     @ParameterizedTest
     @MethodSource({"standalone", "ofLaterVersions"})
     void aStandaloneServerAnswers(Transcript transcript) {
-        try (InProcess server = new InProcess(false, System.currentTimeMillis())) {
+        try (InProcess server = new InProcess(false, NOW_MS)) {
             transcript.play(server);
         }
     }
@@ -37,7 +38,7 @@ class TranscriptTest {
     @ParameterizedTest
     @MethodSource({"standalone", "ofLaterVersions"})
     void theStandaloneServerInsideAClusterAnswers(Transcript transcript) {
-        try (InProcess server = InProcess.standaloneInCluster(System.currentTimeMillis())) {
+        try (InProcess server = InProcess.standaloneInCluster(NOW_MS)) {
             transcript.play(server);
         }
     }
@@ -45,13 +46,14 @@ class TranscriptTest {
     @ParameterizedTest
     @MethodSource("clustered")
     void aClusteredServerAnswers(Transcript transcript) {
-        try (InProcess server = new InProcess(true, System.currentTimeMillis())) {
+        try (InProcess server = new InProcess(true, NOW_MS)) {
             transcript.play(server);
         }
     }
 
     /** The oracle: where the answers above come from. */
     @Nested
+    @Tag("system")
     @TestInstance(TestInstance.Lifecycle.PER_CLASS)
     class OfRedisServer {
 
@@ -60,7 +62,6 @@ class TranscriptTest {
 
         @BeforeAll
         void start() {
-            assumeTrue(RedisServer.isInstalled(), RedisServer.WHY_SKIPPED);
             standalone = RedisServer.start();
             clustered = RedisServer.start("--cluster-enabled", "yes").serveAllSlots();
         }

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.tier.Seeds;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -15,9 +17,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * plain collection beside it at any time, a snapshot is that collection at its cut, and no byte is lost.
  */
 class TreeModelTest {
-
-    /** More of them, for a longer run: -Dgranary.tree.seeds=100. */
-    private static final long SEEDS = Long.getLong("granary.tree.seeds", 1);
 
     private static final int OPERATIONS = 15_000;
 
@@ -144,8 +143,9 @@ class TreeModelTest {
 
     @ParameterizedTest
     @MethodSource("structures")
+    @Tag("seeded")
     void aTreeIsWhatThePlainCollectionIsAlsoInSnapshots(Structure structure) {
-        for (long seed = 1; seed <= SEEDS; seed++) {
+        for (long seed : Seeds.of(1, 10)) {
             Random random = new Random(seed);
             try (TestSlot slot = new TestSlot(256 << 20)) {
                 TreeModel model = structure.maker.make(slot, random);

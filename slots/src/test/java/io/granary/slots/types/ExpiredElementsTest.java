@@ -7,15 +7,18 @@ import io.granary.slots.command.Effects;
 import io.granary.slots.keyspace.SnapshotWalk;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Removes fields without a command, as housekeeping does, and counts how often a step has looked at a part of the keys. */
@@ -187,9 +190,14 @@ class ExpiredElementsTest {
         return taken;
     }
 
+    static long[] seeds() {
+        return Seeds.of(1, 6);
+    }
+
     /** Compares with the expiries that a test remembers, while the table grows and shrinks. */
     @ParameterizedTest
-    @ValueSource(longs = {1, 2})
+    @MethodSource("seeds")
+    @Tag("seeded")
     void everyFieldGoesInTime(long seed) {
         Random random = new Random(seed);
         long[] expiryMs = new long[5_000];

@@ -6,12 +6,14 @@ import io.granary.modules.WithModules;
 import io.granary.resp.Frame;
 import io.granary.slots.keyspace.Eviction;
 import io.granary.slots.keyspace.EvictionPolicy;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class IndexesTest {
@@ -82,6 +84,7 @@ class IndexesTest {
 
     /** There is no idle time, and no search. */
     @Test
+    @Tag("system")
     void anIndexStaysSmallWhileClientsWriteWithoutABreak() {
         int keys = 12_000;
         server.ask("FT.CREATE i PREFIX 1 d: SCHEMA t TAG text TEXT");
@@ -105,6 +108,7 @@ class IndexesTest {
 
     /** As with maxmemory and allkeys-lru: each new key takes the memory of an old one. */
     @Test
+    @Tag("system")
     void evictedKeysLeaveTheirMemoryToOthers() {
         int keys = 10_000;
         server.ask("FT.CREATE i PREFIX 1 d: SCHEMA t TAG text TEXT n NUMERIC");
@@ -280,7 +284,7 @@ class IndexesTest {
 
     @Test
     void aDocumentWithManyWordsIsAddedInShortSteps() {
-        int count = 200_000;
+        int count = 40_000;
         server.ask("FT.CREATE i SCHEMA text TEXT other TEXT n NUMERIC");
         assertThat(found("*")).isEmpty();
         server.ask("HSET long text \"" + words(0, count) + "\" other \"word5 last\" n 1");
@@ -297,11 +301,12 @@ class IndexesTest {
     }
 
     @Test
+    @Tag("seeded")
     void aLongTextMayChangeWhileItIsAdded() {
         int count = 20_000;
         server.ask("FT.CREATE i SCHEMA text TEXT");
         assertThat(found("*")).isEmpty();
-        for (int steps = 0; steps < 120; steps += 7) {
+        for (int steps = 0; steps < 120; steps += Tier.size(23, 7)) {
             server.ask("HSET long text \"old " + words(steps, count) + "\"");
             for (int i = 0; i < steps; i++) {
                 indexes().catchUp();

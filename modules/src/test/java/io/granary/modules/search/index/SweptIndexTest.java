@@ -4,22 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.modules.WithModules;
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What an index keeps of former documents is freed while clients write and search. The index still finds what a new one finds. */
+@Tag("seeded")
 class SweptIndexTest {
 
-    /** More of them, for a longer run: -Dgranary.seeds=1000. */
-    private static final int SEEDS = Integer.getInteger("granary.seeds", 2);
-    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
     private static final int STEPS = 4000;
     private static final int KEYS = 150;
     private static final int CHECKED = 1000;
@@ -36,8 +35,8 @@ class SweptIndexTest {
                     "\"*=>[KNN 200 @f $v AS d]\" RETURN 1 d PARAMS 2 v aaaa", "\"*=>[KNN 200 @v $v AS d]\" RETURN 1 d PARAMS 2 v aaaa"),
             "documents", List.of("@t:{red} NOCONTENT", "\"@n:[3 9]\" NOCONTENT", "\"@n:[20 29]\" NOCONTENT", "\"*=>[KNN 200 @f $v AS d]\" RETURN 1 d PARAMS 2 v aaaa"));
 
-    static LongStream seeds() {
-        return LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS);
+    static long[] seeds() {
+        return Seeds.of(1, 10);
     }
 
     private static Indexes indexes(InProcess server) {

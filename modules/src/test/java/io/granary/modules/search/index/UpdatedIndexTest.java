@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.modules.WithModules;
 import io.granary.resp.Frame;
+import io.granary.slots.tier.Seeds;
 import io.granary.slots.transcript.InProcess;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,16 +12,14 @@ import java.util.Map;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** An index takes a shorter way if only numbers of a key change. After any writes, it still finds what a new index finds. */
+@Tag("seeded")
 class UpdatedIndexTest {
 
-    /** More of them, for a longer run: -Dgranary.seeds=1000. */
-    private static final int SEEDS = Integer.getInteger("granary.seeds", 20);
-    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
     private static final int STEPS = 400;
     private static final int KEYS = 5;
 
@@ -36,8 +35,8 @@ class UpdatedIndexTest {
             "* SORTBY n WITHSCORES RETURN 2 n t", "\"@n:[0 4]\" SORTBY n NOCONTENT", "@t:{red} NOCONTENT", "@t:running WITHSCORES NOCONTENT",
             "@name:{3} NOCONTENT", "ismissing(@n) NOCONTENT", "\"@m:[3 9]\" NOCONTENT", "\"-@m:[3 9]\" NOCONTENT");
 
-    static LongStream seeds() {
-        return LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS);
+    static long[] seeds() {
+        return Seeds.of(5, 100);
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -24,6 +24,7 @@ import io.granary.modules.search.query.Term.Prefix;
 import io.granary.modules.search.query.Term.Suffix;
 import io.granary.modules.search.query.Term.Wildcard;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.tier.Seeds;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -32,6 +33,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class QueryParserTest {
@@ -283,8 +285,9 @@ class QueryParserTest {
     }
 
     @Test
+    @Tag("seeded")
     void anyTextIsAQueryOrHasAnError() {
-        long seed = System.nanoTime();
+        long seed = Seeds.first();
         Random random = new Random(seed);
         List<String> pieces = List.of("a", "the", "1", "-", "~", "(", ")", "|", "*", "@t", ":", "{", "}", "[", "]", "\"", "%", "$p", "=>", "w'", "'",
                 ";", ",", "\\", " ", "KNN", "VECTOR_RANGE", "$weight", "ismissing(", "==", ">=", "inf", "km", "\u00C3", "\0");

@@ -15,6 +15,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.tier.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TextIndexTest {
@@ -171,8 +173,9 @@ class TextIndexTest {
     }
 
     @Test
+    @Tag("seeded")
     void phrasesAreThoseThatAScanOfAllTextsFinds() {
-        long seed = System.nanoTime();
+        long seed = Seeds.first();
         Random random = new Random(seed);
         List<List<String>> texts = new ArrayList<>();
         for (int i = 0; i < 300; i++) {

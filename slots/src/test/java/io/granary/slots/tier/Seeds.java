@@ -1,0 +1,29 @@
+package io.granary.slots.tier;
+
+import java.util.stream.LongStream;
+
+/** The seeds of tests with the tag {@code seeded}. {@code -Dgranary.seed} sets the first one, and {@code -Dgranary.seeds} their number. */
+public final class Seeds {
+
+    private static final long FIRST = Long.getLong("granary.seed", 1);
+
+    static {
+        System.out.println("granary.seed=" + FIRST);
+    }
+
+    private Seeds() {}
+
+    public static long first() {
+        return FIRST;
+    }
+
+    /** The seed for a row of a test's table. Row 1 gets the first seed. */
+    public static long ofRow(long row) {
+        return FIRST + row - 1;
+    }
+
+    /** Consecutive seeds from the first one on. The soak run has more of them. */
+    public static long[] of(int usual, int inSoak) {
+        return LongStream.range(FIRST, FIRST + Integer.getInteger("granary.seeds", Tier.size(usual, inSoak))).toArray();
+    }
+}
