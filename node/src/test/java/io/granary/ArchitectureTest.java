@@ -1,9 +1,13 @@
 package io.granary;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -118,16 +122,30 @@ class ArchitectureTest {
     /** EXEC, scripts, blocked clients and sockets stand above the code that runs commands. It reaches them through interfaces. */
     @Test
     void whatRunsCommandsKnowsNothingAboveIt() {
-        check(noClasses().that().resideInAnyPackage(
-                "io.granary.node.dispatch..", "io.granary.node.condition..", "io.granary.node.routing..",
-                "io.granary.node.changes..")
-                .should().dependOnClassesThat().resideInAnyPackage(
-                        "io.granary.node.commands..", "io.granary.node.scripting..", "io.granary.node.waiting..",
-                        "io.granary.node.network.."));
-        check(noClasses().that().resideInAnyPackage(
-                "io.granary.node.condition..", "io.granary.node.routing..", "io.granary.node.changes..",
-                "io.granary.node.client..")
-                .should().dependOnClassesThat().resideInAPackage("io.granary.node.dispatch.."));
+        check(noClasses().that(inNode("dispatch", "condition", "routing", "changes"))
+                .should().dependOnClassesThat(inNode("commands", "scripting", "waiting", "network")));
+        check(noClasses().that(inNode("condition", "routing", "changes", "client")).should().dependOnClassesThat(inNode("dispatch")));
+    }
+
+    /** The rest of a node sees only {@code NodeFeature}. */
+    @Test
+    void oneClassKnowsTheFeatures() {
+        DescribedPredicate<JavaClass> features = inNode("features.*");
+        check(noClasses().that(not(features.or(name("io.granary.node.Features")))).should().dependOnClassesThat(features));
+    }
+
+    @Test
+    void noFeatureKnowsAnother() {
+        check(slices().matching("io.granary.node.features.(*)..").should().notDependOnEachOther());
+    }
+
+    /** The classes in some packages of {@code node}. Each package must exist, so that a new name cannot turn a rule off. */
+    private DescribedPredicate<JavaClass> inNode(String... packages) {
+        String[] patterns = Stream.of(packages).map(each -> "io.granary.node." + each + "..").toArray(String[]::new);
+        for (String pattern : patterns) {
+            assertThat(granary.that(resideInAPackage(pattern)).size()).as("classes in %s", pattern).isPositive();
+        }
+        return resideInAnyPackage(patterns);
     }
 
     @Test
@@ -194,7 +212,7 @@ class ArchitectureTest {
         check(noClasses().that().resideOutsideOfPackages("io.granary.resp..", "io.granary.node..")
                 .should().dependOnClassesThat().resideInAPackage("io.netty.."));
         check(noClasses().that().resideInAPackage("io.granary.resp..")
-                .should().dependOnClassesThat(resideInAPackage("io.netty..").and(DescribedPredicate.not(
+                .should().dependOnClassesThat(resideInAPackage("io.netty..").and(not(
                         resideInAPackage("io.netty.buffer..").or(resideInAPackage("io.netty.util.."))))));
     }
 
