@@ -8,6 +8,7 @@ import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
 import io.granary.slots.keyspace.SnapshotWalk;
 import io.granary.slots.memory.Heap;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -16,12 +17,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicas get what was possible before memory ran out, and nothing else. During a snapshot, every change needs memory. */
+@Tag("seeded")
 class ExhaustedMemoryTest {
 
     private static final long NOW_MS = 1_700_000_000_000L;
@@ -32,6 +35,11 @@ class ExhaustedMemoryTest {
     /** The sizes of small cells, and how many of each are free. */
     private static final int LARGEST_CELL = 128;
     private static final int CELLS = 4;
+
+    /** The number of pages that a command gets after it was refused with these. */
+    private static int more(int pages) {
+        return Tier.size(2 * pages + 1, pages + 1);
+    }
 
     private static String all(String before) {
         return IntStream.range(0, ELEMENTS).mapToObj(i -> before + "e" + i).collect(Collectors.joining(" "));
@@ -105,7 +113,7 @@ class ExhaustedMemoryTest {
             }
             primary.record();
             String reply = "OOM";
-            for (int pages = 0; reply.startsWith("OOM"); pages++) {
+            for (int pages = 0; reply.startsWith("OOM"); pages = more(pages)) {
                 reply = askWithLittleMemory(primary, "PHSET k /b FIELDS 1 name value" + pages, pages, deletion.formatted(all("")));
                 repeatOn(replica, primary);
                 assertThat(primary.ask("PHGETALL k /a").items()).as("%d pages", pages).isEqualTo(replica.ask("PHGETALL k /a").items());
@@ -123,12 +131,11 @@ class ExhaustedMemoryTest {
             }
             primary.record();
             String reply = "OOM";
-            for (int pages = 0; reply.startsWith("OOM"); pages++) {
+            for (int pages = 0; reply.startsWith("OOM"); pages = more(pages)) {
                 reply = askWithLittleMemory(
                         primary, addition + " k " + form.formatted("n" + pages), pages, removal + " k " + all(""));
                 repeatOn(replica, primary);
-                assertThat(primary.ask(question).items()).as("%d pages", pages)
-                        .containsExactlyInAnyOrderElementsOf(replica.ask(question).items());
+                assertThat(sorted(primary.ask(question))).as("%d pages", pages).isEqualTo(sorted(replica.ask(question)));
             }
             assertThat(primary.ask(question).items()).hasSizeLessThan(ELEMENTS);
         }
@@ -143,7 +150,7 @@ class ExhaustedMemoryTest {
             primary.record();
             primary.ask("SETBIT k 3 1");
             String reply = "OOM";
-            for (int pages = 0; reply.startsWith("OOM"); pages++) {
+            for (int pages = 0; reply.startsWith("OOM"); pages = more(pages)) {
                 int value = pages + 1;
                 String fields = IntStream.range(0, ELEMENTS).mapToObj(i -> "SET u16 " + i * 65530 + " " + value)
                         .collect(Collectors.joining(" "));
@@ -181,7 +188,7 @@ class ExhaustedMemoryTest {
             primary.ask(before);
             String fields = IntStream.range(0, ELEMENTS).mapToObj(i -> "SET u16 " + i * 65530 + " 1").collect(Collectors.joining(" "));
             String reply = "OOM";
-            for (int pages = 0; reply.startsWith("OOM"); pages++) {
+            for (int pages = 0; reply.startsWith("OOM"); pages = more(pages)) {
                 reply = askWithLittleMemory(primary, "SET other x", pages, "BITFIELD k " + fields);
                 assertSameBits(primary, replica, reply.isEmpty() ? "bitmap" : type, pages + " pages");
             }
@@ -225,12 +232,12 @@ class ExhaustedMemoryTest {
     void replicasHaveTheMembersOfThePrimary(String command) {
         try (InProcess primary = WithModules.server(false, NOW_MS); InProcess replica = WithModules.server(false, NOW_MS)) {
             for (InProcess server : List.of(primary, replica)) {
-                server.ask("ZADD k " + all("1 "));
-                server.ask("SADD set " + all(""));
+                server.prepare("ZADD k " + all("1 "));
+                server.prepare("SADD set " + all(""));
                 server.ask("ZADDEX expiring PXAT 1900000000000 MEMBERS " + ELEMENTS + " " + all("2 ").replace("e", "n"));
             }
             primary.record();
-            for (int pages = PAGES; pages < 3 * PAGES; pages++) {
+            for (int pages = PAGES; pages < 3 * PAGES; pages += Tier.size(6, 1)) {
                 String added = all(command.startsWith("S") ? "" : "3 ").replace("e", "m" + pages);
                 assertThat(askWithLittleMemory(primary, "SET other x", pages, command.formatted(ELEMENTS, added))).startsWith("OOM");
                 repeatOn(replica, primary);
@@ -242,8 +249,12 @@ class ExhaustedMemoryTest {
         }
     }
 
+    private static List<String> sorted(Frame reply) {
+        return reply.items().stream().map(Frame::text).sorted().toList();
+    }
+
     private static List<String> membersOfSet(InProcess server) {
-        List<String> members = server.ask("SMEMBERS set").items().stream().map(Frame::text).sorted().toList();
+        List<String> members = sorted(server.ask("SMEMBERS set"));
         return Stream.concat(members.stream(), server.ask("SPEXPIRETIME set MEMBERS " + members.size() + " " + String.join(" ", members))
                 .items().stream().map(Frame::text)).toList();
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import io.granary.slots.transcript.RequestsFromSyntax;
 import io.granary.slots.transcript.RequestsFromSyntax.Part;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
 @Tag("seeded")
 class OptionOrderTest {
 
-    private static final int TRIES = 15;
+    private static final int TRIES = Tier.size(5, 15);
     private static final long SEED = Seeds.first();
 
     /** Commands whose options have a fixed order in Redis and Valkey, too. */

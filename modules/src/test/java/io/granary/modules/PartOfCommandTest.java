@@ -8,17 +8,18 @@ import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
 import io.granary.slots.keyspace.SnapshotWalk;
 import io.granary.slots.memory.Heap;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -26,6 +27,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Each command of a table runs out of memory after its first allocation, after its second one, and so on until it succeeds. The requests
  * that it replicates give a replica the same data each time.
  */
+@Tag("system")
+@Tag("seeded")
 class PartOfCommandTest {
 
     private static final long NOW_MS = 1_700_000_000_000L;
@@ -58,12 +61,18 @@ class PartOfCommandTest {
         }
     }
 
+    private static List<String> lines() throws IOException {
+        try (InputStream file = PartOfCommandTest.class.getResourceAsStream("/parts-of-commands.txt")) {
+            return new String(file.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
+        }
+    }
+
     private static List<Row> table() throws IOException {
         List<Row> rows = new ArrayList<>();
         List<String> data = new ArrayList<>();
         List<String> questions = new ArrayList<>();
         String first = "";
-        for (String line : Files.readAllLines(Path.of("src/test/resources/parts-of-commands.txt"))) {
+        for (String line : lines()) {
             Matcher times = REPEATED_DATA.matcher(line);
             if (line.isEmpty()) {
                 data.clear();
@@ -96,12 +105,12 @@ class PartOfCommandTest {
     private static int refusals(Row row, boolean duringSnapshot) {
         int refused = 0;
         // only what a snapshot owns is copied into large cells after small ones
-        for (int largest = 1 << 5; duringSnapshot && largest < LARGEST_CELL; largest *= 8) {
+        for (int largest = 1 << 5; duringSnapshot && largest < LARGEST_CELL; largest *= Tier.size(64, 8)) {
             refused += isRefused(row, duringSnapshot, FEW, largest) ? 1 : 0;
         }
         int cells = 0;
         while (isRefused(row, duringSnapshot, cells, LARGEST_CELL)) {
-            cells += 1 + cells;
+            cells += 1 + Tier.size(3, 1) * cells;
             assertThat(cells).isLessThan(CELLS_MAX);
         }
         return refused + cells;
@@ -112,8 +121,8 @@ class PartOfCommandTest {
         try (InProcess primary = WithModules.server(false, NOW_MS); InProcess replica = WithModules.server(false, NOW_MS)) {
             replica.settings(CallSettings.DEFAULT.with(ExpiredKeys.SEEN));
             for (String each : row.data()) {
-                assertThat(primary.ask(each).isError()).as(each).isFalse();
-                replica.ask(each);
+                primary.prepare(each);
+                replica.prepare(each);
             }
             primary.record();
             Frame reply = askWithLittleMemory(primary, row, duringSnapshot, cells, largest);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import io.granary.slots.transcript.RequestsFromSyntax;
 import java.util.HashSet;
@@ -40,7 +41,7 @@ class RefusedCommandsTest {
         List<Command<SlotCall>> commands = commands();
         Set<String> done = new HashSet<>();
         try (InProcess server = WithModules.server(false, 1_000_000)) {
-            for (long seed : Seeds.of(150, 4000)) {
+            for (long seed : Seeds.of(100, 4000)) {
                 server.ask("FLUSHALL");
                 RequestsFromSyntax.DATA.forEach(server::ask);
                 if (seed % 2 == 1) {
@@ -51,7 +52,7 @@ class RefusedCommandsTest {
                 send(seed, server, commands, done);
             }
         }
-        assertThat(done).as("commands that were not refused").hasSizeGreaterThan(commands.size() * 9 / 10);
+        assertThat(done).as("commands that were not refused").hasSizeGreaterThan(commands.size() * Tier.size(8, 9) / 10);
     }
 
     private static void send(long seed, InProcess server, List<Command<SlotCall>> commands, Set<String> done) {

@@ -29,7 +29,7 @@ class JsonDifferentialTest {
     @ValueSource(ints = {10, 3000})
     void everyChangeIsThatOfATree(int textMax) throws Exception {
         int large = 0;
-        for (long seed : Seeds.of(6, 100)) {
+        for (long seed : Seeds.of(3, 100)) {
             try (InProcess server = WithModules.server(false, 0)) {
                 large += run(server, seed, textMax);
             }

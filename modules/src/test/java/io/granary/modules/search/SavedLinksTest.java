@@ -8,6 +8,7 @@ import io.granary.modules.search.index.LinkWriter;
 import io.granary.modules.search.vector.SavedLinks;
 import io.granary.resp.Frame;
 import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -22,6 +23,7 @@ import java.util.Random;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A server that restarts with the links of its vectors in a file. */
@@ -223,6 +225,7 @@ class SavedLinksTest {
 
     /** The checksum is right, as if a fault of the program had written the file. */
     @Test
+    @Tag("seeded")
     void aFileWithWrongLinksHarmsNoSearch() {
         byte[] file;
         try (InProcess server = server()) {
@@ -230,7 +233,7 @@ class SavedLinksTest {
             file = save(server);
         }
         int taken = 0;
-        for (int i = 0; i < 10; i++) {
+        for (int i = 0; i < 10; i += Tier.size(4, 1)) {
             byte[] damaged = file.clone();
             for (int j = 0; j < 1 << i; j++) {
                 damaged[8 + random.nextInt(file.length - 13)] = (byte) random.nextInt(4);

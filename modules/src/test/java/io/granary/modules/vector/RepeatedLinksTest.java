@@ -7,6 +7,7 @@ import io.granary.resp.Frame;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
 import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.CommandLine;
 import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Replicas and the append-only file get a new element with its links. */
 class RepeatedLinksTest {
 
-    private static final int CHANGES = 1500;
+    private static final int CHANGES = Tier.size(500, 1500);
     private static final int NAMES = 300;
 
     private final InProcess primary = WithModules.server(false, 0);

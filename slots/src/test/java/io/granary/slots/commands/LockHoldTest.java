@@ -10,10 +10,11 @@ import io.granary.slots.transcript.InProcess;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 
 /**
  * Commands that touch a small part of a large value, or remove it, hold the lock of its slot for less than a millisecond. What
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * would take some milliseconds each time.
  */
 @Tag("system")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LockHoldTest {
 
     private static final int FIELDS = 300_000;
@@ -30,7 +32,7 @@ class LockHoldTest {
     private final InProcess node = new InProcess(false, 1_000);
     private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
 
-    @BeforeEach
+    @BeforeAll
     void fill() {
         StringBuilder request = new StringBuilder();
         for (int i = 0; i < FIELDS; i++) {
@@ -43,7 +45,7 @@ class LockHoldTest {
         assertThat(node.ask("HLEN large").text()).isEqualTo(Integer.toString(FIELDS));
     }
 
-    @AfterEach
+    @AfterAll
     void close() {
         node.close();
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
 import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,7 @@ class LargeListTest {
 
     private static final List<String> KEYS = List.of("a", "b", "c");
     private static final int OPERATIONS = 4_000;
+    private static final int LARGE_MIN = Tier.size(15, 50);
 
     private final InProcess server = new InProcess(false, 0);
     private final Random random = new Random(Seeds.first());
@@ -154,10 +156,10 @@ class LargeListTest {
     @Test
     void commandsSeeALargeListAsASmallOne() {
         try (server) {
-            for (int i = 0; i < OPERATIONS; i++) {
+            for (int i = 0; i < OPERATIONS || large < LARGE_MIN; i++) {
+                assertThat(i).as("operations until the values were large often enough").isLessThan(20 * OPERATIONS);
                 operate();
             }
-            assertThat(large).isGreaterThan(50);
         }
     }
 }

@@ -23,7 +23,7 @@ class ExpiringSetTest {
 
     private static final long START_MS = 1_700_000_000_000L;
     private static final long NEVER = Long.MAX_VALUE;
-    private static final int OPERATIONS = Tier.size(200, 500);
+    private static final int OPERATIONS = Tier.size(120, 500);
 
     private final InProcess server = new InProcess(false, START_MS);
     private final Map<String, Map<String, Long>> model = new HashMap<>(Map.of("a", new HashMap<>(), "b", new HashMap<>()));

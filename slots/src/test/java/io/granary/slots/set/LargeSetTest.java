@@ -25,6 +25,7 @@ class LargeSetTest {
     private static final List<String> KEYS = List.of("a", "b", "c", "d");
     private static final int MEMBERS = 3_000;
     private static final int OPERATIONS = Tier.size(700, 2_000);
+    private static final int LARGE_MIN = Tier.size(15, 50);
 
     private final InProcess server = new InProcess(false, 0);
     private final Random random = new Random(Seeds.first());
@@ -155,10 +156,10 @@ class LargeSetTest {
     @Test
     void commandsSeeALargeSetAsASmallOne() {
         try (server) {
-            for (int i = 0; i < OPERATIONS; i++) {
+            for (int i = 0; i < OPERATIONS || large < LARGE_MIN; i++) {
+                assertThat(i).as("operations until the values were large often enough").isLessThan(20 * OPERATIONS);
                 operate();
             }
-            assertThat(large).isGreaterThan(50);
         }
     }
 }

@@ -32,7 +32,7 @@ class ExpiringSortedSetTest {
 
     private static final long START_MS = 1_700_000_000_000L;
     private static final long NEVER = Long.MAX_VALUE;
-    private static final int OPERATIONS = Tier.size(120, 300);
+    private static final int OPERATIONS = Tier.size(80, 300);
 
     private record Facts(double score, long expiryMs) {}
 

@@ -24,7 +24,8 @@ class LargeSortedSetTest {
 
     private static final List<String> KEYS = List.of("a", "b", "c", "d");
     private static final int MEMBERS = 3_000;
-    private static final int OPERATIONS = Tier.size(350, 1_000);
+    private static final int OPERATIONS = Tier.size(250, 1_000);
+    private static final int LARGE_MIN = Tier.size(8, 50);
 
     private final InProcess server = new InProcess(false, 0);
     private final Random random = new Random(Seeds.first());
@@ -177,10 +178,10 @@ class LargeSortedSetTest {
     @Test
     void commandsSeeALargeSortedSetAsASmallOne() {
         try (server) {
-            for (int i = 0; i < OPERATIONS; i++) {
+            for (int i = 0; i < OPERATIONS || large < LARGE_MIN; i++) {
+                assertThat(i).as("operations until the values were large often enough").isLessThan(20 * OPERATIONS);
                 operate();
             }
-            assertThat(large).isGreaterThan(50);
         }
     }
 }

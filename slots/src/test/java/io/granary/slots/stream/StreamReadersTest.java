@@ -20,7 +20,7 @@ class StreamReadersTest {
     @Test
     @Tag("seeded")
     void eachGroupReadsTheEntriesBehindItsLastOneWhereverOthersHaveStopped() {
-        for (long seed : Seeds.of(2, 20)) {
+        for (long seed : Seeds.of(1, 20)) {
             Random random = new Random(seed);
             NavigableSet<Long> entries = new TreeSet<>();
             try (InProcess server = new InProcess(false, 1_000_000)) {

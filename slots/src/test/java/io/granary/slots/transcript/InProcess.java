@@ -66,6 +66,7 @@ public final class InProcess implements Conversation {
     private int database;
     private long nowMs;
     private boolean recording;
+    private boolean preparing;
     private int pauses;
     private int streamDatabase;
     private final FrameDecoder stream = new FrameDecoder();
@@ -206,6 +207,16 @@ public final class InProcess implements Conversation {
         call.settings(settings);
     }
 
+    /** Sends a request that prepares data, and must succeed. This is faster than {@link #ask}, which first digests the keys. */
+    public void prepare(String line) {
+        preparing = true;
+        Frame answer = ask(line);
+        preparing = false;
+        if (answer.isError()) {
+            throw new AssertionError(line + ": " + answer.text());
+        }
+    }
+
     /** Sends a request as typed for redis-cli. */
     public Frame ask(String line) {
         return ask(CommandLine.split(line));
@@ -289,7 +300,7 @@ public final class InProcess implements Conversation {
         }
         keyspace.lock(slot[0]).lock();
         try {
-            refusals.begin(command);
+            refusals.begin(preparing ? null : command);
             command.body().run(call);
         } catch (CommandException e) {
             refusals.refused(e.text());

@@ -7,6 +7,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.types.ValueKinds;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fails if a command has changed data and is then refused. Such a change would not get into the log: replicas would never have it, and
@@ -22,7 +23,7 @@ final class RefusalCheck {
 
     private final SlotCall call;
     private final ValueKinds kinds;
-    private Command<SlotCall> command;
+    private @Nullable Command<SlotCall> command;
     private long before;
 
     RefusalCheck(SlotCall call, ValueKinds kinds) {
@@ -30,9 +31,9 @@ final class RefusalCheck {
         this.call = call;
     }
 
-    /** Notes the data before a body runs. The locks of its keys are held. */
-    void begin(Command<SlotCall> next) {
-        command = next.is(CommandFlag.WRITE) ? next : null;
+    /** Notes the data before a body runs. The locks of its keys are held. Null turns the check off for one request. */
+    void begin(@Nullable Command<SlotCall> next) {
+        command = next != null && next.is(CommandFlag.WRITE) ? next : null;
         if (command != null) {
             before = digest();
         }

@@ -6,6 +6,7 @@ import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -18,10 +19,10 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class TreeModelTest {
 
-    private static final int OPERATIONS = 15_000;
+    private static final int OPERATIONS = Tier.size(7_500, 15_000);
 
     /** In how many operations a value grows, before it shrinks in as many. */
-    private static final int WAVE = 5_000;
+    private static final int WAVE = OPERATIONS / 3;
 
     private interface Maker {
 

@@ -8,6 +8,7 @@ import io.granary.slots.keyspace.SnapshotWalk;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.tier.Seeds;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
@@ -122,7 +123,7 @@ class ExpiredElementsTest {
 
     private static void fill(InProcess server, String key, int count) {
         for (int i = 0; i < count; i++) {
-            server.ask("HSET " + key + " f" + i + " value" + i);
+            server.prepare("HSET " + key + " f" + i + " value" + i);
         }
     }
 
@@ -136,7 +137,7 @@ class ExpiredElementsTest {
             server.ask(type + "ADDEX small PX 100 MEMBERS 2 " + score + "a " + score + "b");
             server.ask(type + "ADD small " + score + "c");
             for (int i = 0; i < 2_000; i++) {
-                server.ask(type + "ADD large " + score + "member:" + i);
+                server.prepare(type + "ADD large " + score + "member:" + i);
             }
             server.ask(type + "EXPIRE large 1 MEMBERS 3 member:0 member:1000 member:1999");
             server.ask("COPY large copy");
@@ -203,7 +204,7 @@ class ExpiredElementsTest {
         long[] expiryMs = new long[5_000];
         try (InProcess server = new InProcess(false, nowMs)) {
             ExpiredElements fields = fieldsOf(server);
-            for (int round = 0; round < 40; round++) {
+            for (int round = 0; round < Tier.size(20, 40); round++) {
                 for (int i = 0; i < 500; i++) {
                     int key = random.nextInt(round % 20 < 10 ? expiryMs.length : 50);
                     change(server, random, key, expiryMs);
