@@ -15,9 +15,6 @@ import java.util.stream.Stream;
 /** A redis-server of its own, started for a test: the oracle. Or a program that takes the same arguments. */
 public final class RedisServer implements AutoCloseable {
 
-    /** What a test says that has nothing to compare with. */
-    public static final String WHY_SKIPPED = "redis-server is not installed (Debian: apt-get install redis-server)";
-
     private static final String REDIS = "redis-server";
     private static final long START_MS_MAX = 30_000;
     private static final long RETRY_MS = 2;
@@ -39,17 +36,6 @@ public final class RedisServer implements AutoCloseable {
         }
         // Only what a request touches may expire, so that replies do not depend on time.
         ask("DEBUG", "SET-ACTIVE-EXPIRE", "0");
-    }
-
-    /** Whether a redis-server is on the PATH. */
-    public static boolean isInstalled() {
-        return isInstalled(REDIS);
-    }
-
-    /** Whether such a program is on the PATH. */
-    public static boolean isInstalled(String program) {
-        String path = System.getenv().getOrDefault("PATH", "");
-        return Stream.of(path.split(":")).anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
     }
 
     /** Starts a server on a free port that keeps nothing on disk; further arguments are its directives. */
