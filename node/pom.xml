@@ -165,6 +165,22 @@
         </executions>
       </plugin>
       <plugin>
+        <!-- Writes the name of the commit into the resource that Build.java reads. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>commit</id>
+            <phase>generate-resources</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>${maven.multiModuleProjectDirectory}/packages/commit</executable>
+              <arguments><argument>${project.build.outputDirectory}/io/granary/node/system/commit</argument></arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- The random steps, which the tests of tools play with a backup. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

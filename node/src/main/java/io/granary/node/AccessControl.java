@@ -21,9 +21,11 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The users of a node, and where they come from: {@code requirepass}, the lines {@code user} of the configuration, or a file. */
@@ -110,6 +112,14 @@ final class AccessControl {
                 .map(user -> "user " + quotedIfNeeded(user.name()) + ' ' + Arrays.stream(user.rules().text().split(" "))
                         .map(AccessControl::quotedIfNeeded).collect(Collectors.joining(" ")))
                 .toList();
+    }
+
+    /** The names of the users that were created, changed or deleted since the node has read or saved them. */
+    Set<String> unsaved() {
+        Set<String> present = Set.copyOf(file == null ? lines() : file.lines());
+        Set<String> saved = Set.copyOf(file == null ? configuration.users().saved() : file.saved());
+        return Stream.concat(present.stream(), saved.stream()).filter(line -> !present.contains(line) || !saved.contains(line))
+                .map(line -> line.split(" ", 3)[1]).collect(Collectors.toSet());
     }
 
     private static String quotedIfNeeded(String word) {

@@ -21,6 +21,7 @@ public final class AclFile {
     private final Disk disk;
     private final Path file;
     private final String name;
+    private volatile List<String> saved = List.of();
 
     /** @param name the file as errors name it */
     public AclFile(Users users, Disk disk, Path file, String name) {
@@ -51,6 +52,7 @@ public final class AclFile {
                     .toString();
         }
         users.replaceAll(reader.loaded);
+        saved = lines();
         return "";
     }
 
@@ -127,11 +129,23 @@ public final class AclFile {
     /** Writes all users to the file, which is replaced atomically. */
     public void save() throws IOException {
         StringBuilder text = new StringBuilder();
-        users.all().forEach(user -> text.append(user.text()).append('\n'));
+        List<String> lines = lines();
+        lines.forEach(line -> text.append(line).append('\n'));
         Path temporary = file.resolveSibling(file.getFileName() + ".tmp-" + ProcessHandle.current().pid());
         try (Replacement replacement = new Replacement(disk, temporary, file, 0)) {
             replacement.write(ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.ISO_8859_1)));
             replacement.commit();
         }
+        saved = lines;
+    }
+
+    /** The lines for the present users. */
+    public List<String> lines() {
+        return users.all().stream().map(User::text).toList();
+    }
+
+    /** The lines for the users at the latest load or save. */
+    public List<String> saved() {
+        return saved;
     }
 }

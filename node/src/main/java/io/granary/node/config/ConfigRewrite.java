@@ -69,7 +69,7 @@ final class ConfigRewrite {
                 write(USER, declared.stream().map(line -> new RewriteLine(line, true)).toList());
             }
             replaceFile(content());
-            written.forEach(setting -> setting.unsaved(false));
+            written.forEach(Setting::markSaved);
             if (declared != null) {
                 users.saved(declared);
             }

@@ -31,7 +31,7 @@ final class ConfigUpdate {
                 assign(settings.get(i), words.get(2 * i + 1));
             } catch (BadValueException refused) {
                 restore();
-                throw failed(names.get(i), refused.getMessage());
+                throw failed(names.get(i), String.valueOf(refused.getMessage()));
             }
         }
         String contradiction = configuration.contradiction();
@@ -45,7 +45,9 @@ final class ConfigUpdate {
                 call(setting, names.get(i));
             }
         }
-        settings.forEach(setting -> setting.unsaved(true));
+        for (int i = 0; i < settings.size(); i++) {
+            settings.get(i).changedFrom(before.get(i));
+        }
     }
 
     private void find(String asked) throws BadValueException {
@@ -90,7 +92,7 @@ final class ConfigUpdate {
             } catch (BadValueException refused) {
                 restore();
                 callAgain();
-                throw failed(name, refused.getMessage());
+                throw failed(name, String.valueOf(refused.getMessage()));
             }
         }
     }

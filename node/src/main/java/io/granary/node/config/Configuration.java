@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -297,12 +298,18 @@ public final class Configuration {
         new ConfigRewrite(this, file, false).run();
     }
 
+    /** The names of the settings whose values the node would lose without a {@link #rewrite}. */
+    public List<String> unsaved() {
+        return Stream.of(settings).filter(setting -> setting.differsFromSaved() && !setting.directive().isNote()).map(Setting::name)
+                .toList();
+    }
+
     /** Records a value that clients have changed without CONFIG SET, for example with REPLICAOF. Listeners are not called. */
     public void note(String name, String value) {
         Setting setting = text(name);
         if (!setting.raw().equals(value)) {
+            setting.changedFrom(setting.raw());
             setting.assign(value);
-            setting.unsaved(true);
         }
     }
 

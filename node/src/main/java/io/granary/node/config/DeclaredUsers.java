@@ -12,11 +12,11 @@ public final class DeclaredUsers {
     private final Map<String, List<String>> rules = new LinkedHashMap<>();
     private @Nullable Supplier<List<String>> current;
     /** The lines for the users that the file declares, as far as this node knows. */
-    private @Nullable List<String> saved;
+    private volatile List<String> saved = List.of();
 
     DeclaredUsers() {}
 
-    /** Takes the words behind {@code user}; always true, for the reader's table. */
+    /** Takes the words after {@code user}; always true, for the reader's table. */
     boolean declare(List<String> words) throws BadValueException {
         if (rules.putIfAbsent(words.getFirst(), List.copyOf(words.subList(1, words.size()))) != null) {
             throw new BadValueException("Error in user declaration '" + words.getFirst()
@@ -39,6 +39,11 @@ public final class DeclaredUsers {
     /** Notes that the file has these lines. */
     void saved(List<String> lines) {
         saved = lines;
+    }
+
+    /** The lines that were read or saved. */
+    public List<String> saved() {
+        return saved;
     }
 
     /** Whether the lines differ from those that were read or saved. */

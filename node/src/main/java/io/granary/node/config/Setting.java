@@ -1,13 +1,15 @@
 package io.granary.node.config;
 
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 
 /** The value of one directive on one node; read without a lock, written by CONFIG SET and the reader of the file. */
 public abstract sealed class Setting permits LongSetting, BooleanSetting, ChoiceSetting, TextSetting {
     private final Directive directive;
     private final CopyOnWriteArrayList<ChangeListener> listeners = new CopyOnWriteArrayList<>();
-    private volatile String raw;
-    private volatile boolean unsaved;
+    private volatile String raw = "";
+    /** The value before the first change that CONFIG REWRITE has not saved; null without such a change. */
+    private volatile @Nullable String saved;
 
     Setting(Directive directive) {
         this.directive = directive;
@@ -46,11 +48,25 @@ public abstract sealed class Setting permits LongSetting, BooleanSetting, Choice
 
     /** Whether the value was set while the node ran, and CONFIG REWRITE has not saved it since. */
     final boolean isUnsaved() {
-        return unsaved;
+        return saved != null;
     }
 
-    final void unsaved(boolean unsaved) {
-        this.unsaved = unsaved;
+    /** Whether the value was set while the node ran, and differs from the one that the node has started with or has saved. */
+    final boolean differsFromSaved() {
+        String before = saved;
+        return before != null && !before.equals(raw);
+    }
+
+    /** Notes that the value was set while the node ran. */
+    final void changedFrom(String before) {
+        if (saved == null) {
+            saved = before;
+        }
+    }
+
+    /** Notes that the file has the value. */
+    final void markSaved() {
+        saved = null;
     }
 
     abstract void decode(String value);

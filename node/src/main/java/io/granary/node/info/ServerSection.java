@@ -1,6 +1,7 @@
 package io.granary.node.info;
 
 import io.granary.node.config.Configuration;
+import io.granary.node.system.Build;
 import io.granary.node.system.Clock;
 import io.granary.node.system.Version;
 import io.granary.slots.keyspace.AccessClock;
@@ -71,6 +72,7 @@ public final class ServerSection implements InfoSection {
         }
         listeners(out);
         out.field("granary_version", Version.GRANARY);
+        out.field("granary_commit", Build.COMMIT);
     }
 
     private long clientPort() {

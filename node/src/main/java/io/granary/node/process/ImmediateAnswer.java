@@ -1,5 +1,6 @@
 package io.granary.node.process;
 
+import io.granary.node.system.Build;
 import io.granary.node.system.Version;
 import java.io.PrintStream;
 import java.util.OptionalInt;
@@ -42,7 +43,7 @@ final class ImmediateAnswer {
         return switch (arguments.length == 0 ? "" : arguments[0]) {
             case "-v", "--version" -> {
                 out.print("Granary server v=" + Version.GRANARY + " redis=" + Version.REDIS + " bits=64 java="
-                        + Runtime.version().feature() + "\n");
+                        + Runtime.version().feature() + " commit=" + Build.COMMIT + "\n");
                 yield OptionalInt.of(0);
             }
             case "-h", "--help" -> {

@@ -6,6 +6,7 @@ import io.granary.node.config.ServerArguments;
 import io.granary.node.log.LibraryLogs;
 import io.granary.node.log.NettyLog;
 import io.granary.node.log.NodeLog;
+import io.granary.node.system.Build;
 import io.granary.node.system.Version;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -183,8 +184,9 @@ public final class ServerProcess {
             log.warning(warning);
         }
         log.notice("oO0OoO0OoO0Oo Granary is starting oO0OoO0OoO0Oo");
-        log.notice("Granary version=" + Version.GRANARY + ", Redis version=" + Version.REDIS + ", bits=64, pid="
-                + ProcessHandle.current().pid() + ", just started");
+        // this reads the commit at the start, before an upgrade can replace the jar
+        log.notice("Granary version=" + Version.GRANARY + ", commit=" + Build.COMMIT + ", Redis version=" + Version.REDIS
+                + ", bits=64, pid=" + ProcessHandle.current().pid() + ", just started");
         if (configured) {
             log.notice("Configuration loaded");
         } else {

@@ -87,6 +87,12 @@ public final class SharedSettings {
         return FormerLogins.content(Login.of(configuration), former);
     }
 
+    /** Whether the present value of a setting is in the document, from which the node takes it again after a restart. */
+    public boolean isShared(String name) {
+        SharedEntry entry = sharing.shares(SharedKind.SETTING) ? sharing.document().find(SharedKind.SETTING, name) : null;
+        return entry != null && value(name).equals(value(entry));
+    }
+
     /** Gives the node the settings of the document. Not for a thread that holds locks of slots. */
     synchronized void apply() {
         SharedDocument document = sharing.document();

@@ -80,6 +80,11 @@ public final class SharedUsers {
         sharing.record(call, SharedKind.USER, changes);
     }
 
+    /** Whether the document has a user or its deletion. The node takes it from there again after a restart. */
+    public boolean isShared(String name) {
+        return sharing.shares(SharedKind.USER) && sharing.document().find(SharedKind.USER, name) != null;
+    }
+
     /** Applies the document again, because the default user was changed by a setting. */
     synchronized void renew() {
         applied = "";

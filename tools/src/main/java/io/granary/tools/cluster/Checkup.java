@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** Finds all problems of a surveyed cluster, and lists the worst first. */
@@ -150,6 +151,24 @@ public final class Checkup {
                         && survey.replicasOf(primary).stream().allMatch(replica -> replica.zone().equals(primary.zone())))
                 .map(primary -> Finding.of(Kind.SAME_ZONE, primary,
                         "all replicas of " + primary.address() + " are in its own zone, " + primary.zone())).toList();
+    }
+
+    /** A warning if the nodes of Granary run different builds. Other servers in the cluster are there by intention. */
+    public static List<Finding> builds(Survey survey) {
+        List<NodeReport> nodes = survey.members().answering().stream().filter(NodeReport::isGranary).toList();
+        if (nodes.stream().map(NodeReport::build).distinct().count() < 2) {
+            return List.of();
+        }
+        return List.of(new Finding(Kind.BUILDS_DIFFER, "the nodes run different builds: " + buildsText(nodes),
+                "Install one version on all machines, and restart the other nodes with it",
+                nodes.stream().map(node -> node.address().toString()).toList(), SlotSet.EMPTY));
+    }
+
+    /** Each build with the addresses of the nodes that run it. */
+    public static String buildsText(List<NodeReport> nodes) {
+        Map<String, String> addresses = nodes.stream().collect(Collectors.groupingBy(
+                NodeReport::build, TreeMap::new, Collectors.mapping(node -> node.address().toString(), Collectors.joining(", "))));
+        return addresses.entrySet().stream().map(build -> build.getKey() + " on " + build.getValue()).collect(Collectors.joining("; "));
     }
 
     private void hosts(List<NodeReport> owners) {

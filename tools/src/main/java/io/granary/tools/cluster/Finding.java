@@ -60,7 +60,9 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
         /** A certificate of a node expires soon, or has expired. */
         CERTIFICATE(false),
         /** The last backup that the nodes know of is some days old. */
-        BACKUP_OLD(false);
+        BACKUP_OLD(false),
+        /** The nodes of Granary run different builds, as during an upgrade. */
+        BUILDS_DIFFER(false);
 
         private final boolean problem;
 

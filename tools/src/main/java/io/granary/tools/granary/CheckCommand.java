@@ -56,6 +56,7 @@ final class CheckCommand implements Callable<Integer> {
         Usage.require(options.spec(), !strayKeys || survey.isCluster(), "--search-multiple-owners needs a cluster");
         List<Finding> findings = new ArrayList<>(Checkup.of(survey, replicas));
         findings.addAll(OperatorTasks.ofNodes(survey));
+        findings.addAll(Checkup.builds(survey));
         if (strayKeys) {
             findings.addAll(StrayKeys.in(survey, options.access()).findings());
         }

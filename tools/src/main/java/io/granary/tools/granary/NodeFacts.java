@@ -27,6 +27,7 @@ final class NodeFacts {
             facts.put("primary", report.self().primaryId());
         }
         facts.put("version", report.version());
+        facts.put("build", report.build());
         if (!report.zone().isEmpty()) {
             facts.put("zone", report.zone());
         }

@@ -60,6 +60,7 @@ final class StatusCommand implements Callable<Integer> {
                 survey.reports().stream().filter(report -> !report.reachable())
                         .forEach(report -> screen.say(report.address() + ": " + report.problem()));
             }
+            builds(survey).ifPresent(screen::say);
             screen.say(seeds.namesAnother(survey) ? screen.doubtful("No answer; " + Seeds.OTHER_NODE) : summary(survey, screen));
             otherTasks(survey).forEach(screen::say);
             standaloneServers(survey).forEach(screen::say);
@@ -74,6 +75,12 @@ final class StatusCommand implements Callable<Integer> {
         String first = survey.service().text();
         return Stream.concat(OperatorTasks.in(survey).stream(), Checkup.inOneZone(survey).stream())
                 .filter(finding -> !first.endsWith(finding.withAdvice())).toList();
+    }
+
+    private static Optional<String> builds(Survey survey) {
+        List<NodeReport> nodes = survey.answering();
+        return nodes.stream().findFirst().map(first -> nodes.stream().allMatch(node -> node.build().equals(first.build()))
+                ? "Version: " + first.build() : "Versions: " + Checkup.buildsText(nodes));
     }
 
     private static Table table(Survey survey) {

@@ -58,6 +58,12 @@ final class UpgradeCommand implements Callable<Integer> {
             description = "continue the upgrade that began at this time: nodes that have started since are done")
     private @Nullable Instant since;
 
+    @Option(names = "--same-version", description = "a plain restart: accept nodes that come back with the build that they had")
+    private boolean sameVersion;
+
+    @Option(names = "--ignore-unsaved", description = "restart nodes even if they lose settings or users that exist only in their memory")
+    private boolean ignoreUnsaved;
+
     @Option(names = {"--dry-run", "-n"}, description = "only show the order and the commands")
     private boolean dryRun;
 
@@ -78,8 +84,9 @@ final class UpgradeCommand implements Callable<Integer> {
         List<Address> seeds = survey.reports().stream().map(NodeReport::address).filter(address -> address.port() != 0).toList();
         Instant begun = since != null ? since : RollingUpgrade.beginning(survey);
         touched = since != null;
-        int patienceMs = options.patientAccess().timeoutMs();
-        RollingUpgrade upgrade = new RollingUpgrade(seeds, options.access(), patienceMs, command, begun, new Steps());
+        int timeoutMs = options.patientAccess().timeoutMs();
+        RollingUpgrade upgrade = new RollingUpgrade(
+                seeds, options.access(), timeoutMs, command, begun, new RollingUpgrade.Accepted(sameVersion, ignoreUnsaved), new Steps());
         if (dryRun) {
             show(upgrade.remaining(survey), command);
             return ExitCode.OK;
@@ -119,7 +126,7 @@ final class UpgradeCommand implements Callable<Integer> {
         List<Map<String, Object>> facts = new ArrayList<>();
         for (NodeReport each : nodes) {
             String line = command.lineFor(each.address());
-            table.row(each.address().toString(), each.self().role(), each.version(), line);
+            table.row(each.address().toString(), each.self().role(), each.build(), line);
             facts.add(Map.of("node", each.address().toString(), "role", each.self().role(), "version", each.version(), "command", line));
         }
         options.screen().print(table);
@@ -128,11 +135,13 @@ final class UpgradeCommand implements Callable<Integer> {
 
     private void tell(Survey survey) {
         Screen screen = options.screen();
-        String version = survey.reports().getFirst().version();
-        screen.say(screen.good("The upgrade is complete") + ": " + Table.counted(survey.reports().size(), "node runs", "nodes run") + " " + version);
+        NodeReport any = survey.reports().getFirst();
+        screen.say(screen.good("The upgrade is complete") + ": " + Table.counted(survey.reports().size(), "node runs", "nodes run") + " "
+                + any.build());
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("ok", true);
-        facts.put("version", version);
+        facts.put("version", any.version());
+        facts.put("build", any.build());
         facts.put("restarts", restarts);
         facts.put("failovers", failovers);
         screen.print(facts);
@@ -144,16 +153,19 @@ final class UpgradeCommand implements Callable<Integer> {
         @Override
         public void restarting(NodeReport each) {
             touched = true;
-            options.screen().say("Restarting " + each.address() + " (" + each.self().role() + ", " + each.version() + ")");
+            options.screen().say("Restarting " + each.address() + " (" + each.self().role() + ", " + each.build() + ")");
         }
 
         @Override
         public void restarted(NodeReport before, NodeReport after, double seconds) {
-            options.screen().say(String.format(Locale.ROOT, "%s runs %s, and is in sync after %.1f s", after.address(), after.version(), seconds));
+            options.screen().say(
+                    String.format(Locale.ROOT, "%s runs %s, and is in sync after %.1f s", after.address(), after.build(), seconds));
             Map<String, Object> facts = new LinkedHashMap<>();
             facts.put("node", after.address().toString());
             facts.put("formerVersion", before.version());
             facts.put("version", after.version());
+            facts.put("formerBuild", before.build());
+            facts.put("build", after.build());
             facts.put("seconds", seconds);
             restarts.add(facts);
         }

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.node.system.Build;
 import io.granary.node.system.Version;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Spec;
 @Command(name = "version", description = "Prints the version of this tool. `granary info` shows the versions of the nodes.")
 final class VersionCommand implements Callable<Integer> {
 
-    static final String TEXT = "granary " + Version.GRANARY;
+    static final String TEXT = "granary " + Version.GRANARY + " (commit " + Build.COMMIT + ")";
 
     @Mixin
     @SuppressWarnings("NullAway.Init")
@@ -26,7 +27,7 @@ final class VersionCommand implements Callable<Integer> {
     public Integer call() {
         Screen screen = output.screen(spec);
         screen.say(TEXT);
-        screen.print(Map.of("version", Version.GRANARY));
+        screen.print(Map.of("version", Version.GRANARY, "commit", Build.COMMIT));
         return ExitCode.OK;
     }
 }

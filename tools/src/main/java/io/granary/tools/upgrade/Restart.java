@@ -22,7 +22,7 @@ final class Restart {
     }
 
     /** Compares the node and the cluster with their state before. Fails at once if the command has failed. */
-    void look(Survey survey, Process command) throws IOException {
+    void check(Survey survey, Process command) throws IOException {
         commandRuns = command.isAlive();
         if (!commandRuns && command.exitValue() != 0) {
             throw new IOException("the command for " + before.address() + " has failed with exit code " + command.exitValue() + ": " + line
@@ -55,7 +55,7 @@ final class Restart {
     }
 
     /** Why the restart is not complete, and the next step. */
-    String obstacle() {
+    String reason() {
         if (after.reachable() && !isNewProcess()) {
             return before.address() + " has not restarted: its process is the same as before. The command has to stop the node and start the new "
                     + "version: " + line;

@@ -45,7 +45,7 @@ final class RestartRules {
         try {
             return Long.parseLong(Replies.texts(links.call(node, "UNDO", "STATUS")).getOrDefault("deleted", "0"));
         } catch (ErrorReply _) {
-            // the last release does not know the command
+            // older releases do not know the command
             return 0;
         }
     }
@@ -77,7 +77,7 @@ final class RestartRules {
     }
 
     /** The value of a directive; empty if the server does not have the directive, or does not show it to this user. */
-    private static String setting(NodeReport node, String name, Links links) throws IOException {
+    static String setting(NodeReport node, String name, Links links) throws IOException {
         try {
             return Replies.setting(links.call(node, "CONFIG", "GET", name));
         } catch (ErrorReply _) {

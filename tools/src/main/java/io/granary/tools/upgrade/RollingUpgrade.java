@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -38,11 +39,24 @@ public final class RollingUpgrade {
 
     private final List<Address> seeds;
     private final Access access;
-    private final int patienceMs;
+    private final int timeoutMs;
     private final RestartCommand command;
     private final Instant begun;
+    private final Accepted accepted;
     private final News news;
     private final Set<String> restarted = new HashSet<>();
+    /** Whether a node has come back with another build in this run. */
+    private boolean sawNewBuild;
+    /** Whether a node has come back with its former build in this run. */
+    private boolean sawFormerBuild;
+
+    /**
+     * What the operator accepts.
+     *
+     * @param sameVersion that nodes come back with the build that they had
+     * @param unsaved that nodes lose the settings and users that exist only in their memory
+     */
+    public record Accepted(boolean sameVersion, boolean unsaved) {}
 
     /** Learns of each step. */
     public interface News {
@@ -58,15 +72,17 @@ public final class RollingUpgrade {
 
     /**
      * @param seeds the nodes of the cluster
-     * @param patienceMs how long a step may take without any progress
+     * @param timeoutMs how long a step may take without any progress
      * @param begun when the upgrade began: {@link #beginning}, perhaps that of an earlier run
      */
-    public RollingUpgrade(List<Address> seeds, Access access, int patienceMs, RestartCommand command, Instant begun, News news) {
+    public RollingUpgrade(
+            List<Address> seeds, Access access, int timeoutMs, RestartCommand command, Instant begun, Accepted accepted, News news) {
         this.seeds = seeds;
         this.access = access;
-        this.patienceMs = patienceMs;
+        this.timeoutMs = timeoutMs;
         this.command = command;
         this.begun = begun;
+        this.accepted = accepted;
         this.news = news;
     }
 
@@ -104,18 +120,23 @@ public final class RollingUpgrade {
     public Survey run() throws IOException {
         Survey survey = soundCluster();
         if (!remaining(survey).isEmpty()) {
-            try (Links links = new Links(access.waiting(patienceMs))) {
+            try (Links links = new Links(access.waiting(timeoutMs))) {
                 RestartRules.requireNothingToUndo(survey, links);
+                if (!accepted.unsaved()) {
+                    UnsavedState.requireNone(survey, remaining(survey), links);
+                }
             }
         }
         // each node restarts once, and each primary hands over once; a failover in between needs one more step
         for (int steps = 3 * survey.reports().size(); steps > 0; steps--) {
-            requireOneVersion(survey.reports().stream().filter(this::isDone).toList());
+            List<NodeReport> done = survey.reports().stream().filter(this::isDone).toList();
             List<NodeReport> remaining = remaining(survey);
+            requireOneBuild(done);
+            requireNewBuild(done, remaining);
             if (remaining.isEmpty()) {
                 return survey;
             }
-            try (Links links = new Links(access.waiting(patienceMs))) {
+            try (Links links = new Links(access.waiting(timeoutMs))) {
                 RestartRules.require(survey, links);
             }
             NodeReport next = remaining.getFirst();
@@ -142,8 +163,8 @@ public final class RollingUpgrade {
         Failover failover = new Failover(survey, access);
         NodeReport replica = failover.candidate(primary, Manner.HAND_OVER, this::isDone).orElseThrow(() -> new ClusterUnhealthy(
                 "no replica of " + primary.address() + " is in sync; granary check says why"));
-        news.tookOver(failover.run(replica, Manner.HAND_OVER, Deadline.inMs(patienceMs)).orElseThrow(() -> new ClusterUnhealthy(
-                replica.address() + " has not taken over from " + primary.address() + " within " + patienceMs / 1000.0
+        news.tookOver(failover.run(replica, Manner.HAND_OVER, Deadline.inMs(timeoutMs)).orElseThrow(() -> new ClusterUnhealthy(
+                replica.address() + " has not taken over from " + primary.address() + " within " + timeoutMs / 1000.0
                         + " s; the logs of both nodes say why")));
     }
 
@@ -152,23 +173,29 @@ public final class RollingUpgrade {
         long startNs = System.nanoTime();
         Process process = command.start(node.address());
         Restart restart = new Restart(node, command.lineFor(node.address()));
-        Deadline deadline = Deadline.inMs(patienceMs);
+        Deadline deadline = Deadline.inMs(timeoutMs);
         String seen = "";
         while (true) {
             Survey survey = survey();
-            restart.look(survey, process);
+            restart.check(survey, process);
             if (restart.isComplete()) {
                 restarted.add(node.id());
+                // the former build of a node that was stopped is unknown
+                if (node.reachable()) {
+                    boolean same = node.build().equals(restart.after().build());
+                    sawFormerBuild |= same;
+                    sawNewBuild |= !same;
+                }
                 news.restarted(node, restart.after(), (System.nanoTime() - startNs) / 1e9);
                 return;
             }
             // a node with much data may load for long, so only the time without progress counts
             if (!restart.progress().equals(seen)) {
                 seen = restart.progress();
-                deadline = Deadline.inMs(patienceMs);
+                deadline = Deadline.inMs(timeoutMs);
             }
             if (deadline.passed()) {
-                throw new ClusterUnhealthy(restart.obstacle());
+                throw new ClusterUnhealthy(restart.reason());
             }
             Deadline.pause(SURVEY_MS);
         }
@@ -176,7 +203,7 @@ public final class RollingUpgrade {
 
     /** Waits until the cluster has no problem. */
     private Survey soundCluster() throws IOException {
-        Deadline deadline = Deadline.inMs(patienceMs);
+        Deadline deadline = Deadline.inMs(timeoutMs);
         while (true) {
             Survey survey = survey();
             Optional<String> problem = problem(survey);
@@ -209,13 +236,25 @@ public final class RollingUpgrade {
     }
 
     /** Finds a machine on which the new version was not installed. */
-    private static void requireOneVersion(List<NodeReport> done) throws ClusterUnhealthy {
-        for (NodeReport node : done) {
-            NodeReport first = done.getFirst();
-            if (!node.version().equals(first.version())) {
-                throw new ClusterUnhealthy("after their restart, " + first.address() + " runs " + first.version() + ", but " + node.address()
-                        + " runs " + node.version() + ". Install the new version where it is missing, and restart this node");
-            }
+    private static void requireOneBuild(List<NodeReport> done) throws ClusterUnhealthy {
+        if (done.stream().map(NodeReport::build).distinct().count() > 1) {
+            throw new ClusterUnhealthy("after their restart, the nodes run different versions: " + Checkup.buildsText(done)
+                    + ". Install the new version where it is missing, and restart this node");
+        }
+    }
+
+    /**
+     * Keeps a node that has come back unchanged from taking over. All nodes that are done run one build, so this build is the new one if
+     * any node has changed to it. A run that continues has not seen the earlier restarts, and compares with the nodes that remain.
+     */
+    private void requireNewBuild(List<NodeReport> done, List<NodeReport> remaining) throws ClusterUnhealthy {
+        if (accepted.sameVersion() || sawNewBuild || done.isEmpty()) {
+            return;
+        }
+        NodeReport node = Collections.min(done, Comparator.comparingLong(RollingUpgrade::uptimeSeconds));
+        if (sawFormerBuild || !remaining.isEmpty() && remaining.stream().allMatch(other -> other.build().equals(node.build()))) {
+            throw new ClusterUnhealthy("after its restart, " + node.address() + " still runs " + node.build() + ". Install the new version "
+                    + "there, and restart this node. If it had the new version before, or you only want a restart, add --same-version");
         }
     }
 }

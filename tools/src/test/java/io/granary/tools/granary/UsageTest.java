@@ -2,6 +2,7 @@ package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.system.Build;
 import io.granary.node.system.Version;
 import io.granary.slots.tier.Programs;
 import java.io.IOException;
@@ -52,7 +53,8 @@ class UsageTest {
     @ParameterizedTest
     @ValueSource(strings = {"version", "--version", "-V", "check --version", "up -V"})
     void theVersionIsThatOfTheNodes(String arguments) {
-        assertThat(Run.expecting(0, arguments.split(" ")).out()).isEqualTo("granary " + Version.GRANARY + "\n");
+        assertThat(Run.expecting(0, arguments.split(" ")).out())
+                .isEqualTo("granary " + Version.GRANARY + " (commit " + Build.COMMIT + ")\n");
     }
 
     @Test

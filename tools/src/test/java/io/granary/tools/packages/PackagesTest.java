@@ -3,6 +3,7 @@ package io.granary.tools.packages;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.system.Build;
 import io.granary.node.system.Version;
 import io.granary.slots.tier.Programs;
 import io.granary.tools.client.Address;
@@ -98,7 +99,7 @@ class PackagesTest {
         setPermissions("r-xr-xr-x");
         Map<Path, FileTime> before = installedFiles();
         Path granary = Files.createSymbolicLink(folder.resolve("granary"), installed.resolve("bin/granary"));
-        assertThat(run(granary, "--version")).isEqualTo("granary " + Version.GRANARY + "\n");
+        assertThat(run(granary, "--version")).isEqualTo("granary " + Version.GRANARY + " (commit " + Build.COMMIT + ")\n");
 
         int port = NodePorts.next(2) + 1;
         Path data = folder.resolve("data");
@@ -117,6 +118,7 @@ class PackagesTest {
         Path dpkg = Programs.find("dpkg-deb");
         Path debianPackage = built("granary_*.deb");
         assertThat(run(dpkg, "--field", debianPackage, "Version")).isEqualTo(Version.GRANARY + "\n");
+        assertThat(run(dpkg, "--field", debianPackage, "Description")).contains("(commit " + Build.COMMIT + ")");
         run(dpkg, "--extract", debianPackage, installed);
         setPermissions("r-xr-xr-x");
 

@@ -17,13 +17,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A cluster of the last release is upgraded node by node, as docs/operating/operate.md describes it, while clients change values of all types and
- * use the standalone server. Nodes of both versions hand over shards and slots to each other. Skipped without
- * {@code -Dgranary.released}.
+ * A cluster of the last release is upgraded node by node, as docs/operating/operate.md describes it, while clients change values of all
+ * types and use the standalone server. Nodes of both versions hand over shards and slots to each other.
  */
+@Tag("seeded")
 class UpgradeStoryTest extends ClusterStories {
 
     private static final int NODES = 6;
@@ -50,7 +51,8 @@ class UpgradeStoryTest extends ClusterStories {
 
     @Test
     void anUpgradeNodeByNodeLosesNothing() throws IOException {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("granary.seed", 1);
+        System.out.println("seed " + seed);
         SlotOwners owners = new SlotOwners(cluster);
         try (Connection owner = Connection.to(owners.of(SLOT_OF_SAMPLES).address().port())) {
             SampleValues.fill(owner, TAG);
@@ -68,11 +70,8 @@ class UpgradeStoryTest extends ClusterStories {
                 moveSamples();
                 moveSamples();
                 assertThat(samplesOf(owners.of(SLOT_OF_SAMPLES))).isEqualTo(samples);
-                // The last release can repeat replies in an open transaction of the standalone server, which is in the first shard.
-                if (former != cluster.nodes().getFirst()) {
-                    handOver(former, seed);
-                    handOver(former, seed);
-                }
+                handOver(former, seed);
+                handOver(former, seed);
                 assertThat(cluster.ownerOf(former)).isSameAs(replica);
                 upgrade(former, jobs);
             }

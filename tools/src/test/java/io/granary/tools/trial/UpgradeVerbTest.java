@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.system.Build;
+import io.granary.node.system.Version;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
@@ -17,10 +19,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/**
- * {@code granary upgrade} restarts a cluster while clients write. With {@code -Dgranary.released}, the nodes run the last release first;
- * otherwise the present version restarts with itself.
- */
+/** {@code granary upgrade} takes a cluster from the last release to this one, while clients write. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class UpgradeVerbTest extends ClusterStories {
 
@@ -31,16 +30,18 @@ class UpgradeVerbTest extends ClusterStories {
     private static final long PACE_NS = 1_000_000;
     /** A node may need long to start on a busy machine. */
     private static final String PATIENCE_SECONDS = "240";
+    private static final String FORMER_BUILD = "granary 0.1.0 (feature level 16)";
+    private static final String PRESENT_BUILD = "granary " + Version.GRANARY + " (commit " + Build.COMMIT + ")";
     private static final Pattern CONTINUATION = Pattern.compile("--since (\\S+)");
 
+    private Program former;
     private Program present;
     private String any;
 
     @Override
     protected TrialCluster start(Program granary) throws IOException {
         present = granary;
-        Program former = System.getProperty("granary.released") == null ? granary
-                : new Program("last release", List.of(TestLauncher.ofLastRelease(folder).toString()));
+        former = new Program("last release", List.of(TestLauncher.ofLastRelease(folder).toString()));
         return TrialCluster.start(Collections.nCopies(NODES, former), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS);
     }
 
@@ -51,17 +52,21 @@ class UpgradeVerbTest extends ClusterStories {
 
     @Test
     @Order(1)
-    void itBeginsOnlyIfClientsAreServedMeanwhile() throws IOException {
+    void itBeginsOnlyIfSettingsStayAndClientsAreServedMeanwhile() throws IOException {
         for (TrialNode node : cluster.nodes()) {
             node.ask("CONFIG", "SET", "min-replicas-to-write", 1);
         }
         try (Operator operator = new Operator(cluster, present, folder.resolve("operator"))) {
             assertThat(Run.expecting(3, "upgrade", any, "--run", operator.script() + " {node}").err())
+                    .contains("only in its memory: the changes by CONFIG SET").contains("No node was restarted");
+            assertThat(Run.expecting(3, "upgrade", any, "--run", operator.script() + " {node}", "--ignore-unsaved").err())
                     .contains("min-replicas-to-write 1").contains("or set min-replicas-to-write 0").contains("No node was restarted");
             assertThat(operator.restarts()).isEmpty();
         } finally {
             for (TrialNode node : cluster.nodes()) {
                 node.ask("CONFIG", "SET", "min-replicas-to-write", 0);
+                // for the last release, upgrade only knows the statistics of the commands
+                node.ask("CONFIG", "RESETSTAT");
             }
         }
     }
@@ -74,9 +79,31 @@ class UpgradeVerbTest extends ClusterStories {
         assertThat(Run.expecting(2, "upgrade", any, "--run", "restart {host}").err()).contains("several nodes have the same command");
     }
 
-    /** After three restarts, a node is stopped, but does not start. The second run begins with this node. */
     @Test
     @Order(3)
+    void aNodeThatComesBackUnchangedDoesNotTakeOver() throws IOException {
+        List<TrialNode> primaries = cluster.primaries();
+        try (Operator operator = new Operator(cluster, former, folder.resolve("operator"))) {
+            String command = operator.script() + " {node}";
+            Run stopped = Run.expecting(3, "upgrade", any, "--run", command, "--timeout", PATIENCE_SECONDS);
+            String complaint = operator.restarts().getFirst() + " still runs " + FORMER_BUILD;
+            assertThat(stopped.err()).contains(complaint);
+
+            assertThat(Run.expecting(3, "upgrade", any, "--run", command, "--since", beginning(stopped)).err()).contains(complaint);
+            assertThat(operator.restarts()).hasSize(1);
+            assertThat(cluster.primaries()).isEqualTo(primaries);
+        }
+    }
+
+    private static String beginning(Run stopped) {
+        Matcher next = CONTINUATION.matcher(stopped.err());
+        assertThat(next.find()).as(stopped.err()).isTrue();
+        return next.group(1);
+    }
+
+    /** After three restarts, a node is stopped, but does not start. The second run begins with this node. */
+    @Test
+    @Order(4)
     void itContinuesWhereItStoppedAndLosesNoWrite() throws IOException {
         List<Address> nodes = cluster.nodes().stream().map(TrialNode::address).toList();
         try (Operator operator = new Operator(cluster, present, folder.resolve("operator"));
@@ -87,10 +114,10 @@ class UpgradeVerbTest extends ClusterStories {
 
             Run stopped = Run.expecting(1, "upgrade", any, "--run", command, "--timeout", PATIENCE_SECONDS);
             assertThat(stopped.err()).contains("has failed with exit code 7");
-            Matcher next = CONTINUATION.matcher(stopped.err());
-            assertThat(next.find()).as(stopped.err()).isTrue();
             assertThat(operator.restarts()).hasSize(3);
-            JsonNode done = Run.expecting(0, "upgrade", any, "--run", command, "--since", next.group(1), "--json",
+            String running = operator.restarts().getFirst();
+            assertThat(Run.expecting(3, "check", running).out()).contains("different builds: " + FORMER_BUILD + " on ", PRESENT_BUILD);
+            JsonNode done = Run.expecting(0, "upgrade", any, "--run", command, "--since", beginning(stopped), "--json",
                     "--timeout", PATIENCE_SECONDS).json();
 
             double longestMs = load.longestMs();
@@ -103,7 +130,19 @@ class UpgradeVerbTest extends ClusterStories {
             assertThat(operator.restarts()).doesNotHaveDuplicates().containsExactlyInAnyOrder(Operator.addresses(cluster));
             assertThat(done.get("restarts")).hasSize(3);
             cluster.awaitSettled();
-            assertThat(Run.expecting(0, "check", any).out()).contains("The cluster is ok");
+            assertThat(Run.expecting(0, "check", any).out()).contains("The cluster is ok").doesNotContain("different builds");
+            assertThat(Run.expecting(0, "status", any).out()).contains("Version: " + PRESENT_BUILD);
         }
+    }
+
+    @Test
+    @Order(5)
+    void itNamesWhatARestartWouldLose() throws IOException {
+        TrialNode node = cluster.nodes().getLast();
+        node.ask("CONFIG", "SET", "maxmemory", "100mb");
+        node.ask("ACL", "SETUSER", "shop");
+
+        assertThat(Run.expecting(3, "upgrade", any, "--run", ": {node}", "--same-version").err())
+                .contains(node.address() + " would lose", "the value of maxmemory and 1 changed user", "No node was restarted");
     }
 }
