@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -96,6 +97,8 @@ class PackagesTest {
     @Test
     void theArchiveRunsAClusterFromAReadOnlyFolder() throws Exception {
         run("tar", "-xzf", built("granary-*.tar.gz"), "--strip-components=1", "-C", installed);
+        assertThat(List.of("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "docs/operating/install.md"))
+                .allMatch(page -> Files.isReadable(installed.resolve(page)));
         setPermissions("r-xr-xr-x");
         Map<Path, FileTime> before = installedFiles();
         Path granary = Files.createSymbolicLink(folder.resolve("granary"), installed.resolve("bin/granary"));
