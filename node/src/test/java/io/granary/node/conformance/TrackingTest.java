@@ -179,7 +179,7 @@ class TrackingTest extends OnEitherServer {
     @Test
     void tooManyKeysAreForgottenAndToldOf() {
         other.ask("CONFIG", "SET", "tracking-table-max-keys", "2");
-        assertThat(replies("CLIENT TRACKING ON NOLOOP", "GET a", "GET b", "GET c", "GET d").stream()
+        assertThat(replies("CLIENT TRACKING ON", "GET a", "GET b", "GET c", "GET d").stream()
                 .filter(reply -> reply.startsWith("invalidate"))).hasSize(2);
         assertThat(InfoText.of(other, "stats").number("tracking_total_keys")).isEqualTo(2);
         other.ask("CONFIG", "SET", "tracking-table-max-keys", "1000000");

@@ -1,0 +1,23 @@
+package io.granary.node.tracking;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.conformance.TestNode;
+import io.granary.node.conformance.Wire;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Keys that the tracking table drops because it is full. */
+final class ForgottenKeysTest {
+
+    /** Redis 8 sends no message here, so that its client keeps a value whose changes it no longer hears of. */
+    @Test
+    void aClientWithNoloopIsToldWhenItsOwnReadDropsAKey() {
+        try (TestNode node = TestNode.start("--tracking-table-max-keys", "1"); Wire client = Wire.to(node)) {
+            client.ask("HELLO", "3");
+            assertThat(client.ask("CLIENT", "TRACKING", "ON", "NOLOOP")).isEqualTo("OK");
+            client.send("GET a\r\nGET b\r\nPING\r\n");
+            assertThat(Stream.generate(client::reply).limit(4)).anyMatch(reply -> reply.contains("invalidate"));
+        }
+    }
+}
