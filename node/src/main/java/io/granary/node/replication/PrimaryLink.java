@@ -364,11 +364,12 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
 
     @Override
     public boolean loaded(ShadowLoad data, LoadedRdb rdb) {
-        boolean swapped = owner.swapIn(this, data, rdb, Objects.requireNonNull(place));
-        if (swapped) {
-            channel().eventLoop().execute(this::beginStream);
-        }
-        return swapped;
+        return owner.swapIn(this, data, rdb, Objects.requireNonNull(place));
+    }
+
+    @Override
+    public void succeeded() {
+        channel().eventLoop().execute(this::beginStream);
     }
 
     @Override

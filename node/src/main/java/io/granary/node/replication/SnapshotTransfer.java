@@ -26,6 +26,9 @@ final class SnapshotTransfer {
     /** Gets the result of the load. Called by the loading thread. */
     interface Outcome extends SnapshotIntake.Receiver {
 
+        /** The new data have replaced the old data, and clients no longer get LOADING. */
+        void succeeded();
+
         /** The snapshot cannot be used. */
         void failed(String reason);
 
@@ -68,7 +71,9 @@ final class SnapshotTransfer {
 
     private void load(SnapshotIntake intake, Outcome outcome) {
         try (pipe) {
-            if (!intake.take(pipe, length, outcome)) {
+            if (intake.take(pipe, length, outcome)) {
+                outcome.succeeded();
+            } else {
                 outcome.failed("the link is no longer the current one");
             }
         } catch (IOException e) {
