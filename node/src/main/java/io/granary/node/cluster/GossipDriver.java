@@ -221,14 +221,18 @@ public final class GossipDriver {
     /** Asks the machine for a change; its answer comes on the bus's thread. */
     public CompletableFuture<Output.Answer> order(OperatorRequest request) {
         CompletableFuture<Output.Answer> answer = new CompletableFuture<>();
-        run(() -> {
-            if (machine == null) {
-                answer.complete(STOPPED);
-            } else {
-                questions.put(++lastQuestion, answer);
-                handle(new Input.Asked(lastQuestion, request));
-            }
-        });
+        try {
+            run(() -> {
+                if (machine == null) {
+                    answer.complete(STOPPED);
+                } else {
+                    questions.put(++lastQuestion, answer);
+                    handle(new Input.Asked(lastQuestion, request));
+                }
+            });
+        } catch (RejectedExecutionException _) {
+            answer.complete(STOPPED);
+        }
         return answer;
     }
 
