@@ -16,16 +16,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Changes that a node makes by itself, and that others rely on as soon as they are done. No client waits until the append-only file has them,
- * but a crash must not take them back.
+ * Changes that a node makes by itself, and that others rely on as soon as they are done. No client waits until the append-only file has
+ * them, but a crash must not take them back.
  */
 class ChangesWithoutClientsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int KEYS = 2000;
     private static final String FILL = "for i = 1, " + KEYS + " do redis.call('SET', KEYS[1] .. i, 'value') end";
     /** The slot of the tag {@code {06S}}. */
@@ -40,9 +41,7 @@ class ChangesWithoutClientsTest {
                 client.ask("EVAL", FILL, "1", "key:");
                 client.ask("FLUSHALL");
                 client.ask("UNDO", "FLUSHALL");
-                while (isRunning(client)) {
-                    Thread.onSpinWait();
-                }
+                atOnce().until(() -> !isRunning(client));
                 node.kill();
             }
             node.start();
@@ -50,6 +49,11 @@ class ChangesWithoutClientsTest {
                 assertThat(client.ask("DBSIZE").text()).isEqualTo(Integer.toString(KEYS));
             }
         }
+    }
+
+    /** Polls without pauses, because the regular write of the file would soon hide a missing one. */
+    private static ConditionFactory atOnce() {
+        return await().atMost(TIMEOUT).pollInSameThread().pollDelay(Duration.ZERO).pollInterval(Duration.ofNanos(1));
     }
 
     private static boolean isRunning(Connection client) {
@@ -90,9 +94,7 @@ class ChangesWithoutClientsTest {
                 assertThat(source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", target.id().hex()).text())
                         .isEqualTo("OK");
             }
-            while (!target.view().isMine(0)) {
-                Thread.onSpinWait();
-            }
+            atOnce().until(() -> target.view().isMine(0));
             disk.cut();
             target.stop();
             // all that no fsync has made durable
@@ -102,7 +104,7 @@ class ChangesWithoutClientsTest {
 
             // the target may not have been sure of its slot yet: then the source has it again
             try (Connection one = Connection.to(cluster.node(0).port()); Connection other = Connection.to(target.port())) {
-                await().atMost(PATIENCE).until(() -> serves(one) || serves(other));
+                await().atMost(TIMEOUT).until(() -> serves(one) || serves(other));
                 assertThat((serves(one) ? one : other).ask("DBSIZE").text()).isEqualTo(Integer.toString(KEYS));
             }
         }

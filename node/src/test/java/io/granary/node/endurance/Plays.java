@@ -57,12 +57,13 @@ public final class Plays {
         List<String> problems = play.of(folder, seed, steps);
         if (!problems.isEmpty()) {
             String named = System.getProperty("granary.features");
+            String features = named == null ? "" : " -Dgranary.features=" + named;
             String report = """
                     %s
                     steps: %s
                     files and logs: %s
                     to play it again: TEST_OPTS='-Dgranary.seed=%d -Dgranary.seeds=1%s' tools/test '%s'
-                    """.formatted(String.join("\n", problems), steps, folder, seed, named == null ? "" : " -Dgranary.features=" + named, test);
+                    """.formatted(String.join("\n", problems), steps, folder, seed, features, test);
             Files.writeString(folder.resolve("report"), report);
             throw new AssertionError(report);
         }

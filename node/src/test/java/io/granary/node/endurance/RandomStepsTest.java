@@ -36,6 +36,18 @@ class RandomStepsTest {
 
     @Test
     @Tag("soak")
+    void allRepliesAreLinearizableWithTheDirective() {
+        Plays.ofClusters(1, Course.WITH_FILES, _ -> Features.histories(true));
+    }
+
+    @Test
+    @Tag("soak")
+    void theRepliesToWritesAreLinearizableWithAQuorum() {
+        Plays.ofClusters(1, Course.WITH_FILES, _ -> Features.histories(false));
+    }
+
+    @Test
+    @Tag("soak")
     void aClusterThatTurnsItsFilesOffKeepsItsPromises() {
         Plays.ofClusters(Features.SEEDS_FOR_ALL, Course.WITHOUT_FILES, Features::some);
     }

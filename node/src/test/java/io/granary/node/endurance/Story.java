@@ -58,6 +58,7 @@ final class Story {
     private final ReadWriteLock talking = new ReentrantReadWriteLock();
     /** Whether the disk has failed. While the file cannot be written, clients may see values that a crash takes back. */
     private volatile boolean diskFailed;
+    private volatile boolean transacted;
     private volatile boolean over;
 
     private Story(Path folder, long seed) {
@@ -85,6 +86,9 @@ final class Story {
                 }
                 story.requireLife();
                 story.restart(false);
+                if (!story.transacted) {
+                    story.problems.add("the node has acknowledged no transaction");
+                }
             } finally {
                 story.over = true;
                 story.node.close();
@@ -348,6 +352,7 @@ final class Story {
                     List.of(bytes("SET"), bytes(key.name() + TWIN), bytes(text)), List.of(bytes("EXEC"))));
             if (replies.getLast() instanceof Frame.Array) {
                 promises.known(key, value, before);
+                transacted = true;
             }
         });
     }

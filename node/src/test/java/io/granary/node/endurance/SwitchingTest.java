@@ -51,12 +51,16 @@ class SwitchingTest {
                 .map(line -> line.substring(field.length() + 1)).findFirst().orElse("");
     }
 
-    /** Makes the next base file take about a second. */
+    /** Makes the next base file take about 40 seconds, or until {@link #speedUp}. */
     private static void slowDown(Connection client) {
         for (int i = 0; i < KEYS; i++) {
             client.ask("SET", "key:" + i, "1");
         }
-        client.ask("CONFIG", "SET", "rdb-key-save-delay", "5000");
+        client.ask("CONFIG", "SET", "rdb-key-save-delay", "200000");
+    }
+
+    private static void speedUp(Connection client) {
+        client.ask("CONFIG", "SET", "rdb-key-save-delay", "0");
     }
 
     private Path manifest() {
@@ -89,6 +93,7 @@ class SwitchingTest {
             client.ask("SET", "important", "1");
             assertThat(client.ask("WAITAOF", "1", "0", "10")).hasToString("Array[items=[IntegerFrame[value=0], IntegerFrame[value=0]]]");
             assertThat(manifest()).doesNotExist();
+            speedUp(client);
             assertThat(client.ask("WAITAOF", "1", "0", "0")).hasToString("Array[items=[IntegerFrame[value=1], IntegerFrame[value=0]]]");
         }
         node.kill();
@@ -106,6 +111,7 @@ class SwitchingTest {
             client.ask("CONFIG", "SET", "appendonly", "yes");
             assertThat(node.shutDown(() -> { })).isFalse();
             assertThat(node.lastWords()).contains("Writing initial AOF, can't exit.");
+            speedUp(client);
             await().until(() -> info(client, "aof_rewrite_in_progress").equals("0"));
         }
         assertThat(node.shutDown(() -> { })).isTrue();

@@ -53,7 +53,7 @@ final class TrialCluster implements AutoCloseable {
     private static final int SLOW_SYNC_MS = 20;
     private static final int DOWN_MS_MAX = 300;
     private static final int MOVED_SLOTS = 100;
-    private static final long PATIENCE_SECONDS = 10;
+    private static final long WAIT_SECONDS = 10;
     private static final long WHOLE_SECONDS = 60;
 
     private final Map<Integer, TrialDisk> disks = new ConcurrentHashMap<>();
@@ -134,7 +134,8 @@ final class TrialCluster implements AutoCloseable {
             case MOVE_SLOTS -> move(port, false);
             case MOVE_SLOTS_THERE_AND_BACK -> move(port, true);
             default -> {
-                return released != null && port == released.port() ? endReleased() : disturb(cluster.node(ports.indexOf(port)), step.kind());
+                return released != null && port == released.port() ? endReleased()
+                        : disturb(cluster.node(ports.indexOf(port)), step.kind());
             }
         }
         return null;
@@ -170,9 +171,9 @@ final class TrialCluster implements AutoCloseable {
 
     /** Waits until the condition holds. Returns false if that takes too long, or if no further step should be taken. */
     private boolean await(long seconds, BooleanSupplier condition) {
-        long patience = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         while (!condition.getAsBoolean()) {
-            if (over || System.nanoTime() - patience > 0) {
+            if (over || System.nanoTime() - deadline > 0) {
                 return false;
             }
             Pause.ms(10);
@@ -183,7 +184,7 @@ final class TrialCluster implements AutoCloseable {
     /** Ends the node as soon as each write is also on another one. Does nothing if that takes too long. */
     private String endAlone(EmbeddedNode node) {
         synchronized (ending) {
-            return await(PATIENCE_SECONDS, () -> ports().stream().allMatch(TrialCluster::isInStep)) ? end(node, false) : null;
+            return await(WAIT_SECONDS, () -> ports().stream().allMatch(TrialCluster::isInStep)) ? end(node, false) : null;
         }
     }
 
@@ -218,13 +219,13 @@ final class TrialCluster implements AutoCloseable {
 
     /** Starts the node, again and again while its disk is full: it refuses to start then. */
     private static void start(EmbeddedNode node) {
-        long patience = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
         while (true) {
             try {
                 node.start();
                 return;
             } catch (IllegalStateException failure) {
-                if (!failure.getMessage().contains(TrialDisk.FULL) || System.nanoTime() - patience > 0) {
+                if (!failure.getMessage().contains(TrialDisk.FULL) || System.nanoTime() - deadline > 0) {
                     throw failure;
                 }
                 Pause.ms(10);
@@ -259,7 +260,7 @@ final class TrialCluster implements AutoCloseable {
     }
 
     private static boolean replicasReach(int port, long offset) {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
         while (numbers(ask(port, "INFO", "replication"), ",offset=").anyMatch(reached -> reached < offset)) {
             if (System.nanoTime() - end > 0) {
                 return false;
@@ -358,7 +359,7 @@ final class TrialCluster implements AutoCloseable {
             int first = Math.min(slot, Slot.COUNT - MOVED_SLOTS);
             if (move(port, first, there) && andBack) {
                 ports().stream().filter(other -> there.contains(":" + other + "@")).findFirst()
-                        .ifPresent(target -> await(PATIENCE_SECONDS, () -> move(target, first, here)));
+                        .ifPresent(target -> await(WAIT_SECONDS, () -> move(target, first, here)));
                 return;
             }
         }
@@ -391,9 +392,9 @@ final class TrialCluster implements AutoCloseable {
                 disks.get(node.port()).syncMs(0);
             }
         }
-        long patience = System.nanoTime() + TimeUnit.SECONDS.toNanos(WHOLE_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WHOLE_SECONDS);
         while (!isWhole()) {
-            if (System.nanoTime() - patience > 0) {
+            if (System.nanoTime() - deadline > 0) {
                 return "not all nodes serve" + views();
             }
             Pause.ms(10);
@@ -435,9 +436,9 @@ final class TrialCluster implements AutoCloseable {
             String name = primaryOf(replica);
             if (name != null) {
                 int primary = ports.stream().filter(port -> ask(port, "CLUSTER", "MYID").equals(name)).findFirst().orElseThrow();
-                long patience = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-                while (!ask(primary, "DEBUG", "DIGEST").equals(ask(replica, "DEBUG", "DIGEST"))) {
-                    if (System.nanoTime() - patience > 0) {
+                long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
+                while (!haveSameData(primary, replica)) {
+                    if (System.nanoTime() - deadline > 0) {
                         return "replica " + replica + " has other data than its primary " + primary + views();
                     }
                     Pause.ms(10);
@@ -445,6 +446,12 @@ final class TrialCluster implements AutoCloseable {
             }
         }
         return null;
+    }
+
+    /** Two equal errors prove nothing. */
+    private static boolean haveSameData(int one, int other) {
+        String digest = ask(one, "DEBUG", "DIGEST");
+        return digest.matches("\\p{XDigit}{40}") && digest.equals(ask(other, "DEBUG", "DIGEST"));
     }
 
     /** The first internal fault that a node has logged; null if there is none. Only such a message has a stack trace. */

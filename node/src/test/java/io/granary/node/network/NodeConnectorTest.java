@@ -53,4 +53,11 @@ class NodeConnectorTest {
                 replies -> NodeConnector.connect(connection.clone().handler(replies), ADDRESS, null)));
         assertEquals("too many open files", failed.getMessage());
     }
+
+    @Test
+    void aThreadThatWaitsForAConnectionOfBytesGetsTheReason() {
+        IOException failed = assertThrows(IOException.class,
+                () -> new ByteConnection(received -> NodeConnector.connect(connection.clone().handler(received), ADDRESS, null)));
+        assertEquals("too many open files", failed.getMessage());
+    }
 }

@@ -26,7 +26,7 @@ public final class ClusterClient implements AutoCloseable {
     private static final List<String> NOT_DONE = List.of(
             "CLUSTERDOWN", "TRYAGAIN", "LOADING", "MASTERDOWN", "NOREPLICAS", "READONLY", "MISCONF");
 
-    /** The beginning of the error for such a request. */
+    /** The beginning of the error for a request that has run, but whose changes may be lost. */
     private static final String UNCONFIRMED = "UNCONFIRMED";
 
     private static final int PAUSE_MS = 5;
@@ -141,8 +141,8 @@ public final class ClusterClient implements AutoCloseable {
             if (refusal == null) {
                 return replies;
             }
-            if (refusal.startsWith("MOVED ")) {
-                owners.put(slot, Integer.parseInt(refusal.substring(refusal.lastIndexOf(':') + 1)));
+            if (movedTo(refusal) != 0) {
+                owners.put(slot, movedTo(refusal));
             } else {
                 owners.remove(slot);
                 Pause.ms(PAUSE_MS);
@@ -154,9 +154,18 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /** The first error that says that a request has not run; null if there is none. */
-    private static String refusal(List<Frame> replies) {
+    static String refusal(List<Frame> replies) {
         return replies.stream().filter(Frame::isError).map(Frame::text)
                 .filter(text -> text.startsWith("MOVED ") || NOT_DONE.stream().anyMatch(text::startsWith)).findFirst().orElse(null);
+    }
+
+    /** The port that an error names if it is a redirection; otherwise 0. */
+    static int movedTo(String error) {
+        return error.startsWith("MOVED ") ? Integer.parseInt(error.substring(error.lastIndexOf(':') + 1)) : 0;
+    }
+
+    static boolean isUnconfirmed(Frame reply) {
+        return reply.isError() && reply.text().startsWith(UNCONFIRMED);
     }
 
     /** Returns null if the node cannot be reached, so that it has not got the requests. */
@@ -176,7 +185,7 @@ public final class ClusterClient implements AutoCloseable {
         }
         try {
             List<Frame> replies = connection.askAll(requests);
-            if (replies.getLast().isError() && replies.getLast().text().startsWith(UNCONFIRMED)) {
+            if (isUnconfirmed(replies.getLast())) {
                 throw new UnconfirmedException(replies.getLast().text());
             }
             return replies;

@@ -32,6 +32,7 @@ final class Count {
     }
 
     void check(long value) {
+        assertThat(confirmed).as("%s: the server has confirmed none", name).isPositive();
         assertThat(value).as(name).isBetween(confirmed, confirmed + open);
     }
 }

@@ -25,6 +25,7 @@ public final class Features {
                 new ClusterSearch(),
                 new Databases(),
                 new FollowedServer(FollowedServer.LAST),
+                new Histories(true),
                 new MemoryGroups(),
                 new NewerTypes(),
                 new PubSub(),
@@ -45,6 +46,11 @@ public final class Features {
     /** The cluster itself follows a server, so that no other client can write. */
     public static List<Feature> following() {
         return List.of(new FollowedServer(0));
+    }
+
+    /** Only the clients of histories, which then have the whole processor, with or without {@code cluster-linearizable-reads}. */
+    public static List<Feature> histories(boolean linearizableReads) {
+        return List.of(new Histories(linearizableReads));
     }
 
     /** The features of a seed, or the features that {@code -Dgranary.features=Databases,NewerTypes} names. */

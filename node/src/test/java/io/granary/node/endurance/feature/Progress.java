@@ -53,6 +53,7 @@ final class Progress {
 
     /** The server has to have the last confirmed number, or one that was sent after it. */
     void check(long found) {
+        assertThat(confirmed).as("%s: the server has confirmed none", name).isPositive();
         assertThat(found).as("%s: the last confirmed number is %d", name, confirmed).isBetween(confirmed, sent);
     }
 }

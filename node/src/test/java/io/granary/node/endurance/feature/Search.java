@@ -63,6 +63,7 @@ final class Search extends StandaloneFeature {
     @Override
     public void check(ClusterClient client) throws IOException {
         Set<String> keys = texts(ask(client, 0, "KEYS", "doc:*"));
+        assertThat(keys).as("the documents").isNotEmpty();
         for (int i = 0; i < COLOURS; i++) {
             String colour = "c" + i;
             Set<String> expected = new TreeSet<>();

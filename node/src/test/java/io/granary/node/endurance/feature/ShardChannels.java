@@ -41,16 +41,11 @@ final class ShardChannels implements Feature {
         owner = 0;
         Frame reply = client.askNode(port, "SPUBLISH", CHANNEL, port + " " + messages.next());
         if (reply.isError()) {
-            owner = movedTo(reply);
+            owner = ClusterClient.movedTo(reply.text());
         } else {
             owner = port;
             messages.confirm();
         }
-    }
-
-    /** The port that a redirection names; 0 for another error. */
-    private static int movedTo(Frame error) {
-        return error.text().startsWith("MOVED ") ? Integer.parseInt(error.text().substring(error.text().lastIndexOf(':') + 1)) : 0;
     }
 
     @Override
@@ -99,7 +94,7 @@ final class ShardChannels implements Feature {
         private boolean take(Frame frame) {
             if (frame.isError()) {
                 leave();
-                port = movedTo(frame);
+                port = ClusterClient.movedTo(frame.text());
                 return true;
             }
             List<Frame> words = frame instanceof Frame.Array array ? array.items() : List.of(frame);

@@ -26,6 +26,7 @@ final class Sources implements Feature {
     private final WebService service = new WebService();
     private final Progress change = new Progress("the number that is written to the source");
     private int row;
+    private int loaded;
 
     private static Path temporaryFolder() {
         try {
@@ -64,6 +65,7 @@ final class Sources implements Feature {
         if (!value.isError()) {
             assertThat(value).as("row %d", row).isNotInstanceOf(Frame.Null.class);
             assertThat(value.text()).isEqualTo("value-" + row);
+            loaded++;
         } else {
             assertThat(value.text()).startsWith("SOURCE rows ");
         }
@@ -71,6 +73,7 @@ final class Sources implements Feature {
 
     @Override
     public void check(ClusterClient client) {
+        assertThat(loaded).as("the rows that were loaded").isPositive();
         await().atMost(PATIENCE).untilAsserted(() -> change.check(Long.parseLong(service.rows().getOrDefault("number", "0"))));
         List<Long> history = service.history().stream().map(taken -> Long.parseLong(taken.substring(taken.indexOf('=') + 1))).toList();
         assertThat(history).isSorted();

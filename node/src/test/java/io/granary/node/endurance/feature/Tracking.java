@@ -67,8 +67,7 @@ final class Tracking implements Feature {
                     Frame reply = ask("GET", KEY);
                     if (reply.isError()) {
                         forget();
-                        String error = reply.text();
-                        port = error.startsWith("MOVED ") ? Integer.parseInt(error.substring(error.lastIndexOf(':') + 1)) : 0;
+                        port = ClusterClient.movedTo(reply.text());
                     } else if (!(reply instanceof Frame.Null)) {
                         value = reply.text();
                     }
