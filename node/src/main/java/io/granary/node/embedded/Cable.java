@@ -33,7 +33,8 @@ final class Cable extends ChannelDuplexHandler {
     private boolean dialWaits;
     private boolean outboundCut;
     private boolean inboundCut;
-    private boolean readsByItself;
+    /** Whether this cable has turned the reading off. The node may also do so, and may turn it on again during a cut. */
+    private boolean stoppedReading;
 
     /** @param from the client port of the node that opens the connection */
     Cable(EmbeddedNetwork network, int from) {
@@ -96,8 +97,7 @@ final class Cable extends ChannelDuplexHandler {
         boolean cut = network.isCut(to, from);
         if (cut && !inboundCut) {
             inboundCut = true;
-            readsByItself = context.channel().config().isAutoRead();
-            context.channel().config().setAutoRead(false);
+            stopReading();
         } else if (!cut && inboundCut) {
             healInbound();
         }
@@ -111,14 +111,23 @@ final class Cable extends ChannelDuplexHandler {
         context.flush();
     }
 
+    private void stopReading() {
+        if (context.channel().config().isAutoRead()) {
+            stoppedReading = true;
+            context.channel().config().setAutoRead(false);
+        }
+    }
+
     private void healInbound() {
         inboundCut = false;
+        if (stoppedReading) {
+            stoppedReading = false;
+            context.channel().config().setAutoRead(true);
+        }
         while (!inbound.isEmpty()) {
             context.fireChannelRead(inbound.remove());
         }
         context.fireChannelReadComplete();
-        context.channel().config().setAutoRead(readsByItself);
-        context.read();
     }
 
     @Override
@@ -142,6 +151,7 @@ final class Cable extends ChannelDuplexHandler {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (inboundCut) {
             inbound.add(message);
+            stopReading();
             limit();
         } else {
             ctx.fireChannelRead(message);
