@@ -4,6 +4,7 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
@@ -13,6 +14,9 @@ public final class Redaction {
     private static final Set<String> SECRET_DIRECTIVES =
             Set.of("requirepass", "masterauth", "primaryauth", "masteruser", "primaryuser", "tls-key-file-pass",
                     "tls-client-key-file-pass");
+
+    /** The first words of the commands that {@link #of} knows. */
+    private static final List<String> WITH_SECRETS = List.of("AUTH", "ACL", "CLUSTER", "HELLO", "MIGRATE", "CONFIG", "COMMAND");
 
     private Redaction() {}
 
@@ -30,6 +34,8 @@ public final class Redaction {
             case "MIGRATE" -> ofMigrate(request);
             case "CLUSTER FOLLOW" -> ofFollow(request);
             case "CONFIG SET" -> ofConfigSet(request);
+            case "ACL DRYRUN" -> ofNamedCommand(request, 3);
+            case "COMMAND GETKEYS", "COMMAND GETKEYSANDFLAGS" -> ofNamedCommand(request, 2);
             default -> new BitSet(0);
         };
     }
@@ -38,6 +44,12 @@ public final class Redaction {
         BitSet secret = new BitSet(end);
         secret.set(first, end);
         return secret;
+    }
+
+    /** A request that contains another one, whose command is at {@code index}. If that may have a secret, all its arguments are hidden. */
+    private static BitSet ofNamedCommand(Request request, int index) {
+        boolean secret = index < request.count() && WITH_SECRETS.stream().anyMatch(name -> request.is(index, name));
+        return secret ? from(index + 1, request.count()) : new BitSet(0);
     }
 
     /** A request with a wrong syntax may lack the protocol version or the username. */

@@ -20,6 +20,9 @@ class RedactionTest {
     @CsvSource(delimiter = '|', textBlock = """
             HELLO 2 AUTH secret | HELLO 2 AUTH (redacted)
             HELLO AUTH ann secret | HELLO AUTH (redacted) (redacted)
+            ACL DRYRUN default AUTH ann secret | ACL DRYRUN default AUTH (redacted) (redacted)
+            ACL DRYRUN default GET key | ACL DRYRUN default GET key
+            COMMAND GETKEYS AUTH secret | COMMAND GETKEYS AUTH (redacted)
             CONFIG SET primaryuser ann | CONFIG SET primaryuser (redacted)
             CONFIG SET primaryauth secret | CONFIG SET primaryauth (redacted)
             CLUSTER FOLLOW START 127.0.0.1 1 AUTH ann secret TLS | CLUSTER FOLLOW START 127.0.0.1 1 AUTH (redacted) (redacted) TLS
