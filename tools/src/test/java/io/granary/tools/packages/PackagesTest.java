@@ -116,6 +116,25 @@ class PackagesTest {
         assertThat(installedFiles()).isEqualTo(before);
     }
 
+    /** QEMU plays a processor without AVX. */
+    @Test
+    @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
+    void theArchiveRunsOnAnOlderProcessorThanThatOfTheBuild() throws Exception {
+        run("tar", "-xzf", built("granary-*.tar.gz"), "--strip-components=1", "-C", installed);
+        Path java = installed.resolve("runtime/bin/java");
+        Path real = Files.move(java, java.resolveSibling("real-java"));
+        Files.writeString(java, """
+                #!/bin/sh
+                ulimit -c 0
+                cd '%s'
+                exec '%s' -cpu Westmere '%s' "$@"
+                """.formatted(folder, Programs.find("qemu-x86_64"), real));
+        Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwxr-xr-x"));
+        for (String launcher : List.of("granary-server", "granary")) {
+            assertThat(run(installed.resolve("bin").resolve(launcher), "--version")).contains(Version.GRANARY);
+        }
+    }
+
     @Test
     void theNodeOfTheDebianPackageServesOnlyItsMachine() throws Exception {
         Path dpkg = Programs.find("dpkg-deb");
