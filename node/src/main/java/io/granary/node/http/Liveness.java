@@ -4,10 +4,12 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.network.EventLoops;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks whether every event loop still runs tasks. Only the thread of the metrics port uses this class. An event loop that
@@ -15,12 +17,12 @@ import java.util.function.Consumer;
  */
 public final class Liveness {
 
-    private static final long PATIENCE_MS = 2000;
+    private static final long TIMEOUT_MS = 2000;
     private static final long POLL_MS = 5;
 
     private final NodeCondition condition;
     private final EventLoops loops;
-    private Round round;
+    private @Nullable Round round;
 
     public Liveness(NodeCondition condition, EventLoops loops) {
         this.condition = condition;
@@ -31,10 +33,9 @@ public final class Liveness {
     private final class Round {
         private final AtomicInteger missing = new AtomicInteger(loops.count());
         private final List<Consumer<String>> waiting = new ArrayList<>();
-        private long polls;
     }
 
-    /** Passes on the reason why the node is not alive, or an empty text if it is. The answer comes within {@code PATIENCE_MS}. */
+    /** Passes on the reason why the node is not alive, or an empty text if it is. The answer comes within {@code TIMEOUT_MS}. */
     void ask(ScheduledExecutorService executor, Consumer<String> told) {
         if (condition.halted()) {
             told.accept("stopped after an internal fault");
@@ -46,19 +47,20 @@ public final class Liveness {
         }
         round.waiting.add(told);
         if (round.waiting.size() == 1) {
-            round.polls = 0;
-            poll(executor, round);
+            poll(executor, round, executor.schedule(() -> { }, TIMEOUT_MS, TimeUnit.MILLISECONDS));
         }
     }
 
-    private void poll(ScheduledExecutorService executor, Round asked) {
+    /** The number of polls does not tell the time, because each one may come late on a busy machine. */
+    private void poll(ScheduledExecutorService executor, Round asked, Future<?> timeout) {
         int missing = asked.missing.get();
-        if (missing > 0 && asked.polls++ < PATIENCE_MS / POLL_MS) {
-            executor.schedule(() -> poll(executor, asked), POLL_MS, TimeUnit.MILLISECONDS);
+        if (missing > 0 && !timeout.isDone()) {
+            executor.schedule(() -> poll(executor, asked, timeout), POLL_MS, TimeUnit.MILLISECONDS);
             return;
         }
+        timeout.cancel(false);
         String reason = missing == 0 ? ""
-                : missing + " of " + loops.count() + " event loops have not answered for " + PATIENCE_MS + " ms";
+                : missing + " of " + loops.count() + " event loops have not answered for " + TIMEOUT_MS + " ms";
         List<Consumer<String>> waiting = List.copyOf(asked.waiting);
         asked.waiting.clear();
         waiting.forEach(each -> each.accept(reason));
