@@ -252,7 +252,7 @@ public final class RollingUpgrade {
             return;
         }
         NodeReport node = Collections.min(done, Comparator.comparingLong(RollingUpgrade::uptimeSeconds));
-        if (sawFormerBuild || !remaining.isEmpty() && remaining.stream().allMatch(other -> other.build().equals(node.build()))) {
+        if (sawFormerBuild || remaining.stream().anyMatch(other -> other.build().equals(node.build()))) {
             throw new ClusterUnhealthy("after its restart, " + node.address() + " still runs " + node.build() + ". Install the new version "
                     + "there, and restart this node. If it had the new version before, or you only want a restart, add --same-version");
         }
