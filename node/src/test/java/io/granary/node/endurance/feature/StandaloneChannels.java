@@ -18,13 +18,14 @@ final class StandaloneChannels extends StandaloneFeature {
     private static final int SUBSCRIBERS = 2;
     /** The number of elements of a message: its kind, the channel and the text. */
     private static final int MESSAGE = 3;
+    private static final int NO_PUBLISHER = 0;
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private final Progress messages = new Progress("the messages");
     private final List<Subscriber> subscribers = new ArrayList<>();
     private ClusterClient connected;
     /** How many connections the publisher has had. An unplanned change may take subscribers and publishers to different owners. */
-    private volatile int connections;
+    private int connections;
 
     StandaloneChannels(int port) {
         super(port);
@@ -83,8 +84,8 @@ final class StandaloneChannels extends StandaloneFeature {
                     connection = Wire.to(port());
                     connection.request("SUBSCRIBE", CHANNEL).frame();
                     latest = 0;
-                    publisher = connections;
-                    next = messages.sent() + 1;
+                    // During a partition, the publisher may be at another owner. Both connections go on when it heals.
+                    publisher = NO_PUBLISHER;
                 }
                 connection.request("PING");
                 while (connection.frame() instanceof Frame.Array message && message.items().size() == MESSAGE) {
@@ -101,7 +102,7 @@ final class StandaloneChannels extends StandaloneFeature {
             long number = Long.parseLong(message[1]);
             assertThat(number).isGreaterThan(latest);
             if (from == publisher) {
-                assertThat(number).as("the message behind %d", latest).isLessThanOrEqualTo(next);
+                assertThat(number).as("the message after %d", latest).isLessThanOrEqualTo(next);
             }
             latest = number;
             publisher = from;
