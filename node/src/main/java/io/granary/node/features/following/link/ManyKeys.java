@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.resp.Request;
+import io.granary.resp.RequestWriter;
 import io.granary.slots.Slot;
 import io.granary.slots.command.Command;
 import io.granary.slots.packed.NativeBytes;
@@ -40,9 +41,9 @@ final class ManyKeys {
         }
         forEach(request, command, (name, first, count) -> {
             NativeBytes out = parts.request(Slot.of(request.bytes(), request.offset(first), request.length(first)), database);
-            Requests.begin(out, name, 1 + count);
+            RequestWriter<RuntimeException> part = Requests.begin(out, name, 1 + count);
             for (int i = first; i < first + count; i++) {
-                Requests.argument(out, request.bytes(), request.offset(i), request.length(i));
+                part.argument(Requests.argument(request, i));
             }
         });
         return true;

@@ -220,7 +220,7 @@ final class ManySlots implements AutoCloseable {
         place.run(request, database, nowMs);
         NativeBytes changes = new NativeBytes();
         if (MovedElement.moves(command) && !(command.name().equals("SMOVE") && place.expires(database, request, 2, 3))) {
-            Scratch.select(database, changes);
+            Requests.select(changes, database);
             MovedElement.divide(request, command, place.answer(), changes);
             return changes;
         }

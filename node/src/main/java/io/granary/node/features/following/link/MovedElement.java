@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.resp.Request;
+import io.granary.resp.RequestWriter;
 import io.granary.slots.command.Command;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
@@ -20,10 +21,8 @@ final class MovedElement {
     /** @param reply what the upstream has answered: the element, unless the command is SMOVE */
     static void divide(Request request, Command<?> command, NativeBytes reply, NativeBytes out) {
         if (command.name().equals("SMOVE")) {
-            begin("SREM", 3, request, 1, out);
-            Requests.argument(out, request.bytes(), request.offset(3), request.length(3));
-            begin("SADD", 3, request, 2, out);
-            Requests.argument(out, request.bytes(), request.offset(3), request.length(3));
+            begin("SREM", 3, request, 1, out).argument(Requests.argument(request, 3));
+            begin("SADD", 3, request, 2, out).argument(Requests.argument(request, 3));
             return;
         }
         boolean named = command.name().equals("LMOVE");
@@ -34,8 +33,9 @@ final class MovedElement {
         out.append(element, 0, reply.length());
     }
 
-    private static void begin(String name, int words, Request request, int key, NativeBytes out) {
-        Requests.begin(out, name, words);
-        Requests.argument(out, request.bytes(), request.offset(key), request.length(key));
+    private static RequestWriter<RuntimeException> begin(String name, int words, Request request, int key, NativeBytes out) {
+        RequestWriter<RuntimeException> part = Requests.begin(out, name, words);
+        part.argument(Requests.argument(request, key));
+        return part;
     }
 }

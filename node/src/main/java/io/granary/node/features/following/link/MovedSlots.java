@@ -187,7 +187,7 @@ final class MovedSlots implements AutoCloseable {
             }
             Requests.restore(
                     parts.request(slot, value.database()), MemorySegment.ofArray(value.key()), MemorySegment.ofArray(value.payload()),
-                    value.expiryMs(), 0);
+                    value.expiryMs());
         }
         parts.send(1, owners, progress);
     }

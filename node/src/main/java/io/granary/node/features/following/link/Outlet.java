@@ -5,11 +5,11 @@ import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
 import io.granary.node.network.ByteConnection;
 import io.granary.resp.RequestEncoder;
+import io.granary.resp.RequestWriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,12 +22,12 @@ final class Outlet implements AutoCloseable {
     private static final int LINE_BYTES_MAX = 4096;
     private static final int NO_DATABASE = -1;
     private static final byte[] TYPE = {'T', 'Y', 'P', 'E'};
-    private static final byte[] STEP =
-            "*7\r\n$7\r\nCLUSTER\r\n$8\r\nFOLLOWED\r\n$4\r\nSTEP\r\n".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] STEP = RequestWriter.beginning(7, "CLUSTER", "FOLLOWED", "STEP");
 
     private final ByteConnection connection;
     private final ByteBufAllocator allocator;
     private final Signal news;
+    private final RequestWriter<IOException> writer = new RequestWriter<>(bytes -> write(bytes, 0, bytes.byteSize()));
     private ByteBuf batch;
     private int database = NO_DATABASE;
     private long sent;
@@ -93,16 +93,11 @@ final class Outlet implements AutoCloseable {
             database = inDatabase;
         }
         write(STEP);
-        argument(ofKeys);
-        argument(copyNumber);
-        argument(previous);
-        argument(position);
+        writer.argument(ofKeys);
+        writer.argument(copyNumber);
+        writer.argument(previous);
+        writer.argument(position);
         sent++;
-    }
-
-    private void argument(long number) throws IOException {
-        String digits = Long.toString(number);
-        write(("$" + digits.length() + "\r\n" + digits + "\r\n").getBytes(StandardCharsets.US_ASCII));
     }
 
     void write(byte[] bytes) throws IOException {

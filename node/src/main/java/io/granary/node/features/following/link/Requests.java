@@ -1,41 +1,29 @@
 package io.granary.node.features.following.link;
 
+import io.granary.resp.Request;
+import io.granary.resp.RequestWriter;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.StandardCharsets;
 
-/** Writes requests into native memory, argument by argument. */
+/** Writes requests into native memory. */
 final class Requests {
-
-    private static final byte[] LINE_END = {'\r', '\n'};
 
     private Requests() {}
 
-    /** The beginning of a request with so many words, the name included. */
-    static byte[] begin(String name, int words) {
-        return ("*" + words + "\r\n$" + name.length() + "\r\n" + name + "\r\n").getBytes(StandardCharsets.US_ASCII);
+    /** Begins a request with so many words, the name included. The caller adds the other words. */
+    static RequestWriter<RuntimeException> begin(NativeBytes out, String name, int words) {
+        RequestWriter<RuntimeException> writer = new RequestWriter<>(bytes -> out.append(bytes, 0, bytes.byteSize()));
+        writer.begin(words, name);
+        return writer;
     }
 
-    static void begin(NativeBytes out, String name, int words) {
-        append(out, begin(name, words));
+    /** An argument of another request. */
+    static MemorySegment argument(Request request, int index) {
+        return request.bytes().asSlice(request.offset(index), request.length(index));
     }
 
-    static void argument(NativeBytes out, MemorySegment bytes, long from, long length) {
-        append(out, ("$" + length + "\r\n").getBytes(StandardCharsets.US_ASCII));
-        out.append(bytes, from, length);
-        append(out, LINE_END);
-    }
-
-    static void argument(NativeBytes out, byte[] bytes) {
-        argument(out, MemorySegment.ofArray(bytes), 0, bytes.length);
-    }
-
-    static void argument(NativeBytes out, String word) {
-        argument(out, word.getBytes(StandardCharsets.ISO_8859_1));
-    }
-
-    static void argument(NativeBytes out, long number) {
-        argument(out, Long.toString(number));
+    static void select(NativeBytes out, int database) {
+        begin(out, "SELECT", 2).argument(database);
     }
 
     /**
@@ -43,22 +31,20 @@ final class Requests {
      *
      * @param payload as DUMP gives it
      * @param expiryMs since 1970; negative without an expiry
-     * @param more the number of words that the caller adds
      */
-    static void restore(NativeBytes out, MemorySegment key, MemorySegment payload, long expiryMs, int more) {
+    static void restore(NativeBytes out, MemorySegment key, MemorySegment payload, long expiryMs, String... options) {
         boolean expires = expiryMs >= 0;
-        begin(out, "RESTORE", (expires ? 6 : 5) + more);
-        argument(out, key, 0, key.byteSize());
+        RequestWriter<RuntimeException> restore = begin(out, "RESTORE", (expires ? 6 : 5) + options.length);
+        restore.argument(key);
         // a time of 0 would stand for no expiry
-        argument(out, expires ? Math.max(1, expiryMs) : 0);
-        argument(out, payload, 0, payload.byteSize());
-        argument(out, "REPLACE");
+        restore.argument(expires ? Math.max(1, expiryMs) : 0);
+        restore.argument(payload);
+        restore.argument("REPLACE");
         if (expires) {
-            argument(out, "ABSTTL");
+            restore.argument("ABSTTL");
         }
-    }
-
-    private static void append(NativeBytes out, byte[] bytes) {
-        out.append(MemorySegment.ofArray(bytes), 0, bytes.length);
+        for (String option : options) {
+            restore.argument(option);
+        }
     }
 }

@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.ReservedNames;
+import io.granary.resp.RequestWriter;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -69,19 +70,17 @@ final class Results {
         while (!stored.isEmpty() && stored.first() <= oldestNeeded) {
             drop(prefix + Objects.requireNonNull(stored.pollFirst()), parts);
         }
-        NativeBytes out = parts.request(Target.CLUSTER_HOME, 0);
-        Requests.begin(out, "HSETNX", 4);
-        Requests.argument(out, key);
-        Requests.argument(out, prefix + position);
-        Requests.argument(out, result.segment(), 0, result.length());
+        RequestWriter<RuntimeException> request = Requests.begin(parts.request(Target.CLUSTER_HOME, 0), "HSETNX", 4);
+        request.argument(key);
+        request.argument(prefix + position);
+        request.argument(result.segment().asSlice(0, result.length()));
         stored.add(position);
         result.close();
     }
 
     private void drop(String field, SlotParts parts) {
-        NativeBytes out = parts.request(Target.CLUSTER_HOME, 0);
-        Requests.begin(out, "HDEL", 3);
-        Requests.argument(out, key);
-        Requests.argument(out, field);
+        RequestWriter<RuntimeException> request = Requests.begin(parts.request(Target.CLUSTER_HOME, 0), "HDEL", 3);
+        request.argument(key);
+        request.argument(field);
     }
 }

@@ -5,11 +5,11 @@ import io.granary.node.commands.DumpCommands;
 import io.granary.node.commands.ValuePayload;
 import io.granary.node.config.BooleanSetting;
 import io.granary.resp.Frame;
-import io.granary.resp.FrameDecoder;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
+import io.granary.resp.RequestWriter;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
@@ -144,11 +144,11 @@ final class Scratch implements AutoCloseable {
     /** Whether a member of a set has an expiry of its own, which only Granary knows. */
     boolean expires(int database, Request command, int set, int member) {
         try (NativeBytes words = new NativeBytes()) {
-            Requests.begin(words, "SPEXPIRETIME", 5);
-            Requests.argument(words, command.bytes(), command.offset(set), command.length(set));
-            Requests.argument(words, "MEMBERS");
-            Requests.argument(words, 1);
-            Requests.argument(words, command.bytes(), command.offset(member), command.length(member));
+            RequestWriter<RuntimeException> question = Requests.begin(words, "SPEXPIRETIME", 5);
+            question.argument(Requests.argument(command, set));
+            question.argument("MEMBERS");
+            question.argument(1);
+            question.argument(Requests.argument(command, member));
             new RequestDecoder(LogSteps.LIMITS).decode(words.segment(), 0, Math.toIntExact(words.length()), request);
             run(request, database, 0);
             return !answer.text(NO_EXPIRY.length()).equals(NO_EXPIRY);
@@ -169,19 +169,16 @@ final class Scratch implements AutoCloseable {
             return List.of();
         }
         try (NativeBytes asked = new NativeBytes()) {
-            Requests.begin(asked, words.getFirst(), words.size() + 1);
-            Requests.argument(asked, other.bytes(), other.offset(key), other.length(key));
-            words.stream().skip(1).forEach(word -> Requests.argument(asked, word));
+            RequestWriter<RuntimeException> question = Requests.begin(asked, words.getFirst(), words.size() + 1);
+            question.argument(Requests.argument(other, key));
+            words.stream().skip(1).forEach(question::argument);
             new RequestDecoder(LogSteps.LIMITS).decode(asked.segment(), 0, Math.toIntExact(asked.length()), request);
             run(request, database, 0);
         }
         if (answer.length() > ELEMENTS_BYTES_MAX) {
             throw new IOException("the source sorts more elements by other keys than this node can hold");
         }
-        FrameDecoder decoder = new FrameDecoder();
-        decoder.feed(answer.toArray());
-        Frame elements = Objects.requireNonNull(decoder.next());
-        return elements.items().stream().map(element -> ((Frame.Bulk) element).bytes()).toList();
+        return Frame.of(answer.toArray()).items().stream().map(element -> ((Frame.Bulk) element).bytes()).toList();
     }
 
     boolean has(int database, byte[] key) {
@@ -198,26 +195,19 @@ final class Scratch implements AutoCloseable {
             SlotStore store = keyspace.store(each, 0);
             long record = store.find(key);
             if (record != SlotStore.NONE) {
-                select(each, out);
+                Requests.select(out, each);
                 restore(store, record, key, out);
             } else if (each == database && existed) {
-                select(each, out);
-                Requests.begin(out, "DEL", 2);
-                Requests.argument(out, key);
+                Requests.select(out, each);
+                Requests.begin(out, "DEL", 2).argument(key);
             }
         }
-    }
-
-    /** Appends the request that selects a database. */
-    static void select(int database, NativeBytes out) {
-        Requests.begin(out, "SELECT", 2);
-        Requests.argument(out, database);
     }
 
     private static void restore(SlotStore store, long record, byte[] key, NativeBytes out) {
         try (Arena arena = Arena.ofConfined()) {
             Requests.restore(
-                    out, MemorySegment.ofArray(key), ValuePayload.of(store, record, false, arena), store.expiry(record), 0);
+                    out, MemorySegment.ofArray(key), ValuePayload.of(store, record, false, arena), store.expiry(record));
         }
     }
 

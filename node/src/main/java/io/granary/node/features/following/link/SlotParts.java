@@ -1,16 +1,16 @@
 package io.granary.node.features.following.link;
 
+import io.granary.resp.RequestEncoder;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.StandardCharsets;
 import java.util.TreeMap;
 
 /** The requests of one unit of the log, divided by slot. Those of a slot stay in their order, and become one transaction. */
 final class SlotParts implements AutoCloseable {
 
-    private static final byte[] MULTI = "*1\r\n$5\r\nMULTI\r\n".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] EXEC = "*1\r\n$4\r\nEXEC\r\n".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] MULTI = RequestEncoder.encode("MULTI");
+    private static final byte[] EXEC = RequestEncoder.encode("EXEC");
 
     /** The requests of one slot. */
     private static final class Part {
@@ -38,8 +38,7 @@ final class SlotParts implements AutoCloseable {
         Part part = parts.computeIfAbsent(slot, _ -> new Part(database));
         if (part.database != database) {
             part.database = database;
-            Requests.begin(part.requests, "SELECT", 2);
-            Requests.argument(part.requests, database);
+            Requests.select(part.requests, database);
             part.count++;
         }
         return part;

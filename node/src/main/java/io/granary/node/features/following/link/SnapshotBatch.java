@@ -1,8 +1,8 @@
 package io.granary.node.features.following.link;
 
+import io.granary.resp.RequestEncoder;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /** Requests of the snapshot that wait to be sent: one step for each slot, because an owner stores its position with each step. */
@@ -10,8 +10,8 @@ final class SnapshotBatch implements AutoCloseable {
 
     private static final int REQUESTS_MAX = 1 << 16;
     private static final long BYTES_MAX = 8 << 20;
-    private static final byte[] MULTI = "*1\r\n$5\r\nMULTI\r\n".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] EXEC = "*1\r\n$4\r\nEXEC\r\n".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] MULTI = RequestEncoder.encode("MULTI");
+    private static final byte[] EXEC = RequestEncoder.encode("EXEC");
 
     private final NativeBytes requests = new NativeBytes();
     /** The slot of each request in the upper half, its number in the lower half. */

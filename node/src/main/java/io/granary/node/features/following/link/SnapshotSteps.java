@@ -101,15 +101,12 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
 
     private void restore(RdbEntry entry) throws IOException {
         NativeBytes key = entry.key();
-        boolean used = entry.idleSeconds() != RdbEntry.NONE;
+        String[] idle = entry.idleSeconds() == RdbEntry.NONE ? new String[0]
+                : new String[] {"IDLETIME", Long.toString(entry.idleSeconds())};
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment payload = payload(entry.value(), arena);
             NativeBytes out = batch.request(target.slotOf(key));
-            Requests.restore(out, key.segment().asSlice(0, key.length()), payload, entry.expiryMs(), used ? 2 : 0);
-            if (used) {
-                Requests.argument(out, "IDLETIME");
-                Requests.argument(out, entry.idleSeconds());
-            }
+            Requests.restore(out, key.segment().asSlice(0, key.length()), payload, entry.expiryMs(), idle);
         }
     }
 
