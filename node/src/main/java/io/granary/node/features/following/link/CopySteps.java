@@ -68,6 +68,7 @@ final class CopySteps {
         this.news = news;
         progress = new Progress(start, services.clock(), place -> {
             problem = null;
+            logged = "";
             waitMs = RETRY_MS;
             confirmed.accept(place);
         });

@@ -7,8 +7,6 @@ import io.granary.node.features.following.link.LinkStatus.Phase;
 import io.granary.node.features.following.link.Place.Stage;
 import io.granary.node.features.following.link.StoredLink.State;
 import io.granary.node.features.following.link.UpstreamServers.Server;
-import io.granary.node.network.ByteConnection;
-import io.granary.node.network.Login;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
@@ -42,6 +40,7 @@ final class Link implements AutoCloseable {
     private final Target target;
     private final UpstreamServers servers;
     private final Intake intake;
+    private final OwnerConnections connections;
     private final Lag lag = new Lag();
     private final Signal news = new Signal();
     private final Thread thread;
@@ -80,6 +79,7 @@ final class Link implements AutoCloseable {
         target = new Target(plan.standaloneServer(), plan.standaloneServer() < 0 && shard.isPart());
         servers = new UpstreamServers(plan, shard, services);
         intake = new Intake(plan, servers, services, folder, this::begin, lag);
+        connections = new OwnerConnections(services);
         thread = Thread.ofPlatform().daemon().name("follow-steps").unstarted(() -> run(isNew));
     }
 
@@ -204,17 +204,7 @@ final class Link implements AutoCloseable {
     }
 
     private Owners owners(Copy copy) {
-        Greeting greeting = new Greeting(Login.of(services.configuration()), name(), copy.number());
-        return new Owners(services.view(), owner -> {
-            ByteConnection connection = services.nodes().openBytes(owner);
-            try {
-                greeting.exchange(connection);
-            } catch (IOException refused) {
-                connection.close();
-                throw refused;
-            }
-            return connection;
-        }, services.allocator().get(), news);
+        return new Owners(services.view(), owner -> connections.dial(owner, name(), copy.number()), services.allocator().get(), news);
     }
 
     /** The owners have everything up to a checkpoint. */
@@ -238,6 +228,7 @@ final class Link implements AutoCloseable {
     /** Called once a second. */
     void tick() {
         intake.tick();
+        connections.closeAbandoned();
         PresentCopy now = present.get();
         long arrivedBytes = now == null ? 0 : now.arrivedBytes();
         bytesPerSecond = Math.max(0, arrivedBytes - lastArrivedBytes);

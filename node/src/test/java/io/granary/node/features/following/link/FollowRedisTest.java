@@ -88,7 +88,8 @@ class FollowRedisTest {
                 source.ask("SET", "age:u" + i + ":years", Integer.toString(i * 7919 % 1000));
                 source.ask("HSET", "name:u" + i, "first", "n" + i);
             }
-            assertThat(source.ask("SORT", "users", "BY", "age:*:years", "GET", "#", "GET", "name:*->first", "STORE", "sorted").text()).isEqualTo("1000");
+            assertThat(source.ask("SORT", "users", "BY", "age:*:years", "GET", "#", "GET", "name:*->first", "STORE", "sorted").text())
+                    .isEqualTo("1000");
             source.ask("RPUSH", "{slot}list", "u1", "u2", "u3");
             assertThat(source.ask("SORT", "{slot}list", "BY", "age:*:years", "STORE", "{slot}sorted").text()).isEqualTo("3");
             awaitEqual(source, cluster);
@@ -99,7 +100,8 @@ class FollowRedisTest {
     @Test
     @Tag("soak")
     void databasesThatWereSwappedAreCopiedAgain() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(2, "--cluster-databases", "2")) {
+        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0");
+                EmbeddedCluster cluster = start(2, "--cluster-databases", "2")) {
             source.ask("SET", "key", "first");
             follow(cluster, source);
             awaitReached(source, cluster);
@@ -125,12 +127,14 @@ class FollowRedisTest {
             source.ask("SET", "later", "1");
             awaitReached(source, cluster);
             awaitEqual(source, cluster);
-            assertThat(status(cluster)).contains("\"newCopies\":1,\"newCopyReason\":\"the cluster cannot repeat a change", "WRONGTYPE", "('rpush')");
+            assertThat(status(cluster))
+                    .contains("\"newCopies\":1,\"newCopyReason\":\"the cluster cannot repeat a change", "WRONGTYPE", "('rpush')");
         }
     }
 
     private static EmbeddedNode owner(EmbeddedCluster cluster, String key) {
-        return cluster.nodes().stream().filter(node -> node.view().isMine(Slot.of(key.getBytes(StandardCharsets.US_ASCII)))).findFirst().orElseThrow();
+        return cluster.nodes().stream().filter(node -> node.view().isMine(Slot.of(key.getBytes(StandardCharsets.US_ASCII)))).findFirst()
+                .orElseThrow();
     }
 
     private static String status(EmbeddedCluster cluster) throws IOException {
@@ -149,6 +153,30 @@ class FollowRedisTest {
             assertThatThrownBy(() -> source.ask("SHUTDOWN", "NOSAVE")).isInstanceOf(UncheckedIOException.class);
             await().untilAsserted(() -> assertThat(status(cluster)).contains("\"lagMs\":-1", "no primary of the source was found"));
             assertThat(digests(cluster, "0")).isEqualTo(expected);
+        }
+    }
+
+    /** Its connection stays open, as that to a machine without power. No later change comes for its slots. */
+    @Test
+    void theRunnerLeavesASilentOwnerThatWasReplaced() throws IOException {
+        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0");
+                EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
+            follow(cluster, source);
+            source.ask("SET", "key", "first");
+            awaitReached(source, cluster);
+            EmbeddedNode silent = owner(cluster, "key");
+            EmbeddedNode replica = cluster.nodes().stream()
+                    .filter(node -> silent.id().equals(node.view().myself().primary())).findFirst().orElseThrow();
+
+            silent.pause();
+            source.ask("SET", "key", "second");
+            try (Connection client = Connection.to(replica.port())) {
+                client.ask("CLUSTER", "FAILOVER", "TAKEOVER");
+
+                await().untilAsserted(() -> assertThat(client.ask("GET", "key").text()).isEqualTo("second"));
+            } finally {
+                silent.resume();
+            }
         }
     }
 
