@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class Follower implements AutoCloseable {
 
     private static final int FAILOVER_SECONDS = 10;
+    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final List<Address> nodes = new ArrayList<>();
     /** Each node has connections of its own, so that all can be told something at the same time. */
@@ -59,7 +60,33 @@ public final class Follower implements AutoCloseable {
      * @param longTimeout waits until all nodes refuse writes of clients
      */
     public void start(Order order, Access longTimeout) throws IOException {
-        List<Object> request = new ArrayList<>(List.of("CLUSTER", "FOLLOW", "START", order.source().host(), order.source().port()));
+        try (Links links = new Links(longTimeout)) {
+            links.call(nodes.getFirst(), request("START", order.source(), order));
+        }
+        Deadline deadline = Deadline.inSeconds(FAILOVER_SECONDS);
+        for (Address node : nodes) {
+            deadline.await(() -> knowsSource(node));
+        }
+    }
+
+    /** Asks a node what a take-over from these primaries would find. Nodes of the last release cannot tell. */
+    public Findings check(Order order, List<Address> primaries, Access longTimeout) throws IOException {
+        List<JsonNode> replies = new ArrayList<>();
+        try (Links links = new Links(longTimeout)) {
+            for (Address primary : primaries) {
+                try {
+                    replies.add(JSON.readTree(links.call(nodes.getFirst(), request("CHECK", primary, order)).text()));
+                } catch (ErrorReply refusal) {
+                    replies.add(JSON.createObjectNode().set("warnings", JSON.createArrayNode().add(
+                            "node " + nodes.getFirst() + " cannot check a take-over from " + primary + ": " + refusal.getMessage())));
+                }
+            }
+        }
+        return Findings.of(replies);
+    }
+
+    private static Object[] request(String subcommand, Address server, Order order) {
+        List<Object> request = new ArrayList<>(List.of("CLUSTER", "FOLLOW", subcommand, server.host(), server.port()));
         if (order.tls()) {
             request.add("TLS");
         }
@@ -76,13 +103,7 @@ public final class Follower implements AutoCloseable {
                 request.add("command:" + name);
             }
         }
-        try (Links links = new Links(longTimeout)) {
-            links.call(nodes.getFirst(), request.toArray());
-        }
-        Deadline deadline = Deadline.inSeconds(FAILOVER_SECONDS);
-        for (Address node : nodes) {
-            deadline.await(() -> knowsSource(node));
-        }
+        return request.toArray();
     }
 
     /** Whether a node has learned that the cluster follows a source. A node that does not answer is not waited for. */
@@ -140,12 +161,14 @@ public final class Follower implements AutoCloseable {
      * Lets the cluster take over from its source. The nodes do it alone: if this program ends, or the node that it has asked, the nodes
      * complete the take-over or undo it.
      *
+     * @param writersStopped whether the operator has said that no client writes to the source any more
      * @param longTimeout waits until the cluster has the last change
      * @return what the node tells; empty if it has failed, and another one has completed the take-over
      */
-    public JsonNode takeOver(Access longTimeout) throws IOException {
+    public JsonNode takeOver(boolean writersStopped, Access longTimeout) throws IOException {
+        Object[] request = (writersStopped ? "CLUSTER FOLLOW TAKEOVER STOPPED" : "CLUSTER FOLLOW TAKEOVER").split(" ");
         try (Links links = new Links(longTimeout)) {
-            return new ObjectMapper().readTree(links.call(nodes.getFirst(), "CLUSTER", "FOLLOW", "TAKEOVER").text());
+            return JSON.readTree(links.call(nodes.getFirst(), request).text());
         } catch (ErrorReply refusal) {
             throw refusal;
         } catch (IOException failure) {

@@ -66,6 +66,10 @@ public final class Upstream implements AutoCloseable {
         return primaries;
     }
 
+    public List<Address> addresses() {
+        return primaries.stream().map(UpstreamPrimary::address).toList();
+    }
+
     @Override
     public void close() throws IOException {
         for (UpstreamPrimary primary : primaries) {

@@ -125,16 +125,17 @@ public final class UpstreamCheck {
     }
 
     /**
-     * What the operator can do if primaries have a later version than Granary knows, or send scripts to their replicas instead of their
-     * changes.
+     * What the operator can do if primaries have a later version than Granary knows, send scripts to their replicas instead of their
+     * changes, or have {@link Belongings}.
      */
     public List<String> advice() throws IOException {
         List<String> advice = new ArrayList<>();
         for (UpstreamPrimary primary : upstream.primaries()) {
             advice.add(UpstreamVersion.advice(primary));
             advice.add(UpstreamScripts.advice(primary, countCalls(primary)));
+            advice.addAll(Belongings.warnings(primary.connection(), target));
         }
-        return advice.stream().filter(text -> !text.isEmpty()).toList();
+        return advice.stream().filter(text -> !text.isEmpty()).distinct().toList();
     }
 
     /** What the upstream uses and Granary does not have: types first, each kind in the order of its names. */

@@ -11,6 +11,7 @@ import io.granary.tools.client.RedisUri;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.following.Findings;
 import io.granary.tools.following.FollowState;
 import io.granary.tools.following.Follower;
 import io.granary.tools.following.Lack;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "follow",
         description = {
             "Copies a running server or cluster into a cluster, which then follows all changes.",
-            "Your applications go on meanwhile. `granary take-over` then moves them to the cluster without downtime. "
+            "Your applications go on meanwhile. `granary take-over` then moves their writes to the cluster. "
                     + "The command first checks whether the old server uses something that Granary does not have, and never changes "
                     + "its data. The nodes go on with the copy if you end the command."})
 final class FollowCommand implements Callable<Integer> {
@@ -76,14 +77,14 @@ final class FollowCommand implements Callable<Integer> {
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("ok", true);
         facts.put("source", old.address().toString());
-        if (!check(old.address(), access, survey, facts)) {
+        Follower.Order order = new Follower.Order(old.address(), tls != null, access.user(), access.password(), standaloneServer, leaveOut);
+        if (!check(order, access, survey, facts)) {
             facts.put("ok", false);
             options.screen().print(facts);
             return ExitCode.FAILED;
         }
         if (!dryRun) {
-            follow(new Follower.Order(old.address(), tls != null, access.user(), access.password(), standaloneServer, leaveOut), survey,
-                    facts);
+            follow(order, survey, facts);
         }
         options.screen().print(facts);
         return ExitCode.OK;
@@ -101,8 +102,9 @@ final class FollowCommand implements Callable<Integer> {
         return host.startsWith("127.") || host.equals("::1") || host.equals("0:0:0:0:0:0:0:1");
     }
 
-    /** Says what Granary lacks. Returns whether the cluster can follow the source. */
-    private boolean check(Address old, Access access, Survey survey, Map<String, Object> facts) throws IOException {
+    /** Says what Granary lacks, and what a take-over would find. Returns whether the cluster can follow the source. */
+    private boolean check(Follower.Order order, Access access, Survey survey, Map<String, Object> facts) throws IOException {
+        Address old = order.source();
         try (Upstream upstream = Upstream.open(old, access); Connection target = target(survey)) {
             UpstreamCheck check = new UpstreamCheck(upstream, target);
             check.requireReplication();
@@ -112,6 +114,9 @@ final class FollowCommand implements Callable<Integer> {
             List<String> modules = check.unknownModules();
             facts.put("lacks", lacks.stream().map(FollowCommand::facts).toList());
             facts.put("unknownModules", modules);
+            try (Follower follower = new Follower(survey, options.access())) {
+                tell(follower.check(order, upstream.addresses(), options.patientAccess()), facts);
+            }
             return tell(old, lacks, modules);
         } catch (ErrorReply refused) {
             throw SourceLogin.refused(old, refused);
@@ -136,6 +141,17 @@ final class FollowCommand implements Callable<Integer> {
         facts.put("uses", lack.uses());
         facts.put("blocks", lack.blocks());
         return facts;
+    }
+
+    private void tell(Findings findings, Map<String, Object> facts) {
+        facts.put("gaps", findings.gaps());
+        facts.put("warnings", findings.warnings());
+        Screen screen = options.screen();
+        findings.warnings().forEach(screen::warn);
+        findings.gaps().forEach(screen::warn);
+        if (!findings.gaps().isEmpty()) {
+            screen.warn("So `granary take-over` will refuse, unless you stop the applications that write, and add --writers-stopped.");
+        }
     }
 
     private boolean tell(Address old, List<Lack> lacks, List<String> modules) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.following.Findings;
 import io.granary.tools.following.FollowState;
 import io.granary.tools.following.Follower;
 import java.io.IOException;
@@ -14,21 +15,26 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code granary take-over}: moves the writes from the source to the cluster that follows it. */
 @Command(name = "take-over",
         description = {
             "Lets a cluster take over from the server that it follows.",
-            "The old server lets writes wait until the cluster has the last change, usually for less than a second, and refuses them "
-                    + "afterwards. Then the cluster accepts writes. No write is lost. If a step fails, the nodes undo the others, also if this command "
-                    + "was ended meanwhile."})
+            "The old server lets writes wait until the cluster has the last change, usually for less than a second. Then it refuses them "
+                    + "and disconnects its clients, and the cluster accepts writes. No write is lost. If a step fails, the nodes undo the "
+                    + "others, also if this command was ended meanwhile."})
 final class TakeOverCommand implements Callable<Integer> {
 
     private static final int LAG_MS_MAX = 1000;
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_NODE)
     private List<String> node = List.of();
+
+    @Option(names = "--writers-stopped",
+            description = "take over although the old server cannot refuse all writes; you have stopped the applications that write")
+    private boolean writersStopped;
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -43,13 +49,15 @@ final class TakeOverCommand implements Callable<Integer> {
                         : "the cluster follows no server; granary follow OLD NEW begins it");
             }
             if (state.isCopying()) {
-                throw new ClusterUnhealthy("the cluster still copies the keys of " + state.source() + "; granary following shows how far it is");
+                throw new ClusterUnhealthy("the cluster still copies the keys of " + state.source()
+                        + "; granary following shows how far it is");
             }
             requireShortLag(follower);
             try {
-                tell(state.source(), follower.takeOver(options.patientAccess()));
+                tell(state.source(), follower.takeOver(writersStopped, options.patientAccess()));
             } catch (ErrorReply failure) {
-                throw new ClusterUnhealthy("the cluster has not taken over, and still follows " + state.source() + ": " + failure.getMessage());
+                throw new ClusterUnhealthy("the cluster has not taken over, and still follows " + state.source() + ": "
+                        + failure.getMessage());
             }
             return ExitCode.OK;
         }
@@ -87,14 +95,20 @@ final class TakeOverCommand implements Callable<Integer> {
         screen.print(facts);
         screen.say(screen.good("The cluster has taken over from " + source) + (result.isMissingNode() ? ""
                 : String.format(Locale.ROOT, ": writes waited %.2f s", result.path("waitedMs").asLong() / 1000.0)));
-        if (refusesWrites) {
-            screen.say("Give your applications the address of the cluster now. The old server refuses writes, and keeps its data.");
-            for (JsonNode each : result.path("commandsToGoBack")) {
-                screen.say("  to let " + each.path("source").asText() + " accept writes again: " + each.path("command").asText());
-            }
-        } else {
-            screen.warn("granary: the old server does not allow a setting, and accepts writes again in some seconds. "
-                    + "Give your applications the address of the cluster now, because the cluster does not get these writes.");
+        screen.say("Give your applications the address of the cluster now."
+                + (refusesWrites ? " The old server refuses writes, and keeps its data." : ""));
+        for (JsonNode each : result.path("commandsToGoBack")) {
+            screen.say("  to let " + each.path("source").asText() + " accept writes again: " + each.path("command").asText()
+                    + (each.path("saved").asBoolean() ? ", then CONFIG REWRITE" : ""));
+        }
+        Findings findings = Findings.of(List.of(result));
+        findings.warnings().forEach(warning -> screen.warn("granary: " + warning));
+        findings.gaps().forEach(gap -> screen.warn("granary: " + gap));
+        if (!refusesWrites) {
+            screen.warn("granary: the old server may accept writes, and the cluster does not get them. Shut it down soon.");
+        } else if (result.isMissingNode()) {
+            screen.warn("granary: the node that led the take-over has failed. Run CLIENT KILL TYPE normal, CLIENT KILL TYPE pubsub and "
+                    + "CONFIG REWRITE at the old servers, so that no client stays there.");
         }
     }
 }

@@ -67,7 +67,7 @@ class FollowTest {
             move.follow();
             move.applications().awaitWrites(20);
             move.takeOverAndKill(new Random(seed).nextInt(100));
-            await().atMost(Move.PATIENCE).until(move::awaitOneSide);
+            move.awaitDisconnection();
             move.requireMoved();
         }
     }
@@ -122,6 +122,7 @@ class FollowTest {
             cluster.network().heal();
             if (move.awaitOneSide()) {
                 // the failover was slow, and the leader waits only three seconds for a silent replica
+                move.awaitDisconnection();
                 move.applications().release();
                 move.requireMoved();
                 return;

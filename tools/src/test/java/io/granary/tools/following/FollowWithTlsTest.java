@@ -53,7 +53,8 @@ class FollowWithTlsTest {
         TrialNode server = new TrialNode(OldServer.REDIS_7.program(), port, folder.resolve("old" + port), directives);
         server.start();
         await().atMost(PATIENCE).ignoreExceptions().until(() -> server.ask("PING").equals("PONG"));
-        server.ask("ACL", "SETUSER", "mover", "on", ">secret", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi", "+exec");
+        server.ask("ACL", "SETUSER", "mover", "on", ">secret", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi",
+                "+exec", "+del", "+eval", "~granary:probe:*");
         return server;
     }
 

@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The move of applications from a redis-server with ten databases to a cluster of three shards, with the commands that an operator would type.
- * The server is behind a line that can be cut.
+ * The move of applications from a redis-server with ten databases to a cluster of three shards, with the commands that an operator would
+ * type. The server is behind a line that can be cut.
  */
 final class Move implements AutoCloseable {
 
@@ -83,7 +83,8 @@ final class Move implements AutoCloseable {
     /** Starts one application for each database. */
     void startWriters(long seed, long paceNanos) {
         for (int i = 0; i < DATABASES; i++) {
-            applications.add(new NumberedWriter("writer:" + i, i, seed, paceNanos, () -> server.address(), NewPlaces.of(cluster.addresses(), standaloneServer)));
+            applications.add(new NumberedWriter("writer:" + i, i, seed, paceNanos, () -> server.address(),
+                    NewPlaces.of(cluster.addresses(), standaloneServer)));
         }
     }
 
@@ -152,7 +153,8 @@ final class Move implements AutoCloseable {
     }
 
     private static long offset(TrialNode node) throws IOException {
-        return Long.parseLong(Objects.requireNonNull(node.ask("INFO", "replication")).replaceAll("(?s).*master_repl_offset:(\\d+).*", "$1"));
+        return Long.parseLong(Objects.requireNonNull(node.ask("INFO", "replication"))
+                .replaceAll("(?s).*master_repl_offset:(\\d+).*", "$1"));
     }
 
     /** Moves the applications, and checks that nothing is missing, changed or done twice, and how long they waited. */
@@ -185,8 +187,15 @@ final class Move implements AutoCloseable {
 
     /** Waits until one of both sides accepts writes again. Returns whether it is the cluster. */
     boolean awaitOneSide() {
-        await().atMost(PATIENCE).until(() -> hasTakenOver() || !refusesWrites(server));
+        // the take-over may end the connection that asks
+        await().atMost(PATIENCE).ignoreExceptionsInstanceOf(IOException.class).until(() -> hasTakenOver() || !refusesWrites(server));
         return hasTakenOver();
+    }
+
+    /** Waits for the last step of a take-over whose command was killed. */
+    void awaitDisconnection() {
+        await().atMost(PATIENCE).ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> server.ask("INFO", "commandstats").contains("cmdstat_client|kill:calls=2"));
     }
 
     private boolean hasTakenOver() {
@@ -211,7 +220,8 @@ final class Move implements AutoCloseable {
 
     private void check() throws IOException {
         try (Contents before = Contents.ofServer(server.address()); Contents after = standaloneServer == 0
-                ? Contents.ofCluster(Address.parse(cluster.any())) : Contents.ofStandaloneServer(Address.parse(cluster.any()), standaloneServer)) {
+                ? Contents.ofCluster(Address.parse(cluster.any()))
+                : Contents.ofStandaloneServer(Address.parse(cluster.any()), standaloneServer)) {
             applications.check(before, after);
         }
     }

@@ -7,6 +7,7 @@ import io.granary.slots.tier.Programs;
 import io.granary.tools.trial.Program;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +17,8 @@ import java.util.List;
 public enum OldServer {
     REDIS_6, REDIS_7, REDIS_8, VALKEY_9;
 
+    /** A server has a configuration file if its folder contains this one. */
+    static final String CONFIGURATION = "server.conf";
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL = Duration.ofMillis(10);
 
@@ -36,9 +39,18 @@ public enum OldServer {
             all.addAll(List.of("--enable-debug-command", "yes"));
         }
         all.addAll(List.of(directives));
-        TrialNode server = new TrialNode(program(), NodePorts.next(), folder, all);
+        List<String> words = new ArrayList<>(program().words());
+        if (Files.exists(folder.resolve(CONFIGURATION))) {
+            words.add(folder.resolve(CONFIGURATION).toString());
+        }
+        TrialNode server = new TrialNode(new Program(name(), words), NodePorts.next(), folder, all);
+        start(server);
+        return server;
+    }
+
+    /** Starts a server again. Returns when it answers. */
+    static void start(TrialNode server) throws IOException {
         server.start();
         await().atMost(TIMEOUT).pollInterval(POLL).until(server::answers);
-        return server;
     }
 }

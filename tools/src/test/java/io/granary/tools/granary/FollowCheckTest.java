@@ -86,7 +86,8 @@ class FollowCheckTest {
     void aCopyThatFindsAnotherTypeNamesTheOptionThatLeavesItOut() throws IOException {
         try (FakeServer server = FakeServer.withModule(); Connection node = Connection.open(Address.parse(any), TIMEOUT_MS)) {
             node.call("CLUSTER", "FOLLOW", "START", server.address().host(), server.address().port());
-            await().untilAsserted(() -> assertThat(node.text("CLUSTER", "FOLLOW", "STATUS")).contains("module type TSDB-TYPE at key 'cpu'", "--leave-out TSDB-TYPE"));
+            await().untilAsserted(() -> assertThat(node.text("CLUSTER", "FOLLOW", "STATUS"))
+                    .contains("module type TSDB-TYPE at key 'cpu'", "--leave-out TSDB-TYPE"));
             Run.expecting(0, "following", any, "--stop", "--discard", "--yes");
         }
     }
@@ -94,14 +95,28 @@ class FollowCheckTest {
     @Test
     void aLaterVersionIsNamedWithTheWayToFindOutMore() throws IOException {
         try (FakeServer server = FakeServer.withScripts("9.0.1", "")) {
-            assertThat(Run.expecting(0, "follow", server.address().toString(), any, "--dry-run").err()).contains("version 9.0.1 of Redis", "granary check-rdb");
+            assertThat(Run.expecting(0, "follow", server.address().toString(), any, "--dry-run").err())
+                    .contains("version 9.0.1 of Redis", "granary check-rdb");
         }
     }
 
     @Test
     void aModuleWithoutCommandsIsNotMissed() throws IOException {
         try (FakeServer server = FakeServer.withScriptEngine()) {
-            assertThat(Run.expecting(0, "follow", server.address().toString(), any, "--dry-run").err()).isEmpty();
+            assertThat(Run.expecting(0, "follow", server.address().toString(), any, "--dry-run").err()).doesNotContain("modules");
+        }
+    }
+
+    @Test
+    void whatLiesBesideTheKeysIsNamedBeforeTheCopy() throws IOException {
+        try (EmbeddedCluster server = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
+                Connection client = Connection.open(Address.parse(server.node(0).address()), TIMEOUT_MS)) {
+            client.call("FT.CREATE", "books", "SCHEMA", "title", "TEXT");
+            client.call("ACL", "SETUSER", "shop");
+            client.call("EVALSHA", client.text("SCRIPT", "LOAD", "return 1"), 0);
+
+            assertThat(Run.expecting(0, "follow", server.node(0).address(), any, "--dry-run").err())
+                    .contains("definitions: books.", "users are not copied: shop.", "cached scripts are not copied");
         }
     }
 
@@ -112,13 +127,14 @@ class FollowCheckTest {
         "6.2.14 | no  | CONFIG SET lua-replicate-commands yes",
         "6.2.14 | yes |",
         "7.0.15 |     |"})
-    void aServerThatSendsScriptsIsToldWithTheNextStep(String version, @Nullable String setting, @Nullable String advice) throws IOException {
+    void aServerThatSendsScriptsIsToldWithTheNextStep(String version, @Nullable String setting, @Nullable String advice)
+    throws IOException {
         try (FakeServer server = FakeServer.withScripts(version, setting == null ? "" : setting)) {
             String told = Run.expecting(0, "follow", server.address().toString(), any, "--dry-run").err();
             if (advice == null) {
-                assertThat(told).isEmpty();
+                assertThat(told).doesNotContain("instead of their changes");
             } else {
-                assertThat(told).contains(advice).hasLineCount(1);
+                assertThat(told).contains(advice);
             }
         }
     }
@@ -154,8 +170,10 @@ class FollowCheckTest {
         TrialNode server = OldServer.REDIS_7.start(folder);
         try {
             server.ask("SET", "key", "value");
-            server.ask("ACL", "SETUSER", "mover", "on", ">pw", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi", "+exec");
-            Run.expecting(0, "follow", "redis://mover:pw@" + server.address(), any, "--dry-run");
+            server.ask("ACL", "SETUSER", "mover", "on", ">pw", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi",
+                    "+exec", "+del", "+eval", "~granary:probe:*");
+            assertThat(Run.expecting(0, "follow", "redis://mover:pw@" + server.address(), any, "--dry-run").err())
+                    .doesNotContain("--writers-stopped", "would fail", "cannot check");
         } finally {
             server.kill();
         }
@@ -169,9 +187,10 @@ class FollowCheckTest {
         try {
             server.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
             await().until(() -> server.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
-            server.ask("ACL", "SETUSER", "mover", "on", ">pw", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi", "+exec",
-                    "~*", "+cluster", "+exists", "+dump", "+pexpiretime", "+time");
-            Run.expecting(0, "follow", "redis://mover:pw@" + server.address(), any, "--dry-run");
+            server.ask("ACL", "SETUSER", "mover", "on", ">pw", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi",
+                    "+exec", "~*", "+cluster", "+exists", "+dump", "+pexpiretime", "+time", "+del", "+eval");
+            assertThat(Run.expecting(0, "follow", "redis://mover:pw@" + server.address(), any, "--dry-run").err())
+                    .doesNotContain("--writers-stopped", "would fail", "cannot check");
         } finally {
             server.kill();
         }
@@ -187,7 +206,7 @@ class FollowCheckTest {
             String old = server.address().toString();
 
             assertThat(Run.expecting(1, "follow", old, any, "--dry-run").err()).contains("database 3").contains("--standalone-server");
-            assertThat(Run.expecting(0, "follow", old, any, "--dry-run", "--standalone-server", "2").err()).isEmpty();
+            assertThat(Run.expecting(0, "follow", old, any, "--dry-run", "--standalone-server", "2").err()).doesNotContain("database");
         } finally {
             server.kill();
         }

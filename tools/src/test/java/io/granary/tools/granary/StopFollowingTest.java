@@ -1,6 +1,7 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.Patience;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What an operator is told who gives up a move, or whose old server has failed. */
+/** What an operator is told who ends a move, gives it up, or whose old server has failed. */
 @ExtendWith(Patience.class)
 class StopFollowingTest {
 
@@ -64,6 +65,17 @@ class StopFollowingTest {
             assertThat(connection.call("DBSIZE").text()).isEqualTo("0");
         }
         assertThat(Run.expecting(0, "follow", old, any).out()).contains("1 key copied");
+    }
+
+    @Test
+    void aTakeOverMovesTheWrites() throws IOException {
+        assertThat(Run.expecting(0, "take-over", any).out()).contains("The old server refuses writes");
+
+        try (Connection before = Connection.open(Address.parse(old), TIMEOUT_MS);
+                Connection after = Connection.open(Address.parse(any), TIMEOUT_MS)) {
+            assertThatThrownBy(() -> before.call("SET", "key", "late")).hasMessageStartingWith("NOREPLICAS");
+            assertThat(after.text("GETSET", "key", "new")).isEqualTo("value");
+        }
     }
 
     @Test

@@ -32,7 +32,7 @@ public final class FollowCommands {
     private final FollowedCommand followed;
     private final Body<NodeCall> reports;
 
-    /** @param reports runs CLUSTER FOLLOW STATUS and REACHED */
+    /** @param reports runs CLUSTER FOLLOW STATUS, REACHED, CHECK and TAKEOVER */
     public FollowCommands(
             boolean clustered, Following following, PlanChanges plans, FollowedCommand followed, Body<NodeCall> reports) {
         this.clustered = clustered;
@@ -65,7 +65,7 @@ public final class FollowCommands {
 
     private void run(NodeCall call) {
         if (call.is(2, "START")) {
-            FollowPlan plan = new Words(call).plan();
+            FollowPlan plan = plan(call);
             answer(call, () -> plans.start(plan));
         } else if (call.is(2, "END") && call.argc() == 3) {
             answer(call, () -> end(Phase.ENDED));
@@ -76,6 +76,11 @@ public final class FollowCommands {
         } else {
             reports.run(call);
         }
+    }
+
+    /** The plan in the arguments of CLUSTER FOLLOW START or CHECK. */
+    public static FollowPlan plan(NodeCall call) {
+        return new Words(call).plan();
     }
 
     private static void answer(NodeCall call, Supplier<@Nullable String> task) {

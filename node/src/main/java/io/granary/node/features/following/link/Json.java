@@ -37,6 +37,18 @@ final class Json {
         return this;
     }
 
+    /** Adds an array of strings. */
+    Json putTexts(String name, List<String> texts) {
+        name(name);
+        out.append('[');
+        for (int i = 0; i < texts.size(); i++) {
+            out.append(i == 0 ? "" : ",");
+            text(texts.get(i));
+        }
+        out.append(']');
+        return this;
+    }
+
     private void name(String name) {
         if (out.length() > 1) {
             out.append(',');

@@ -4,12 +4,15 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.client.BlockedClient;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.features.following.FollowCommands;
 import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.NodeConnection;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.Arguments;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -27,12 +30,16 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * CLUSTER FOLLOW STATUS [HERE]                    a JSON document; with HERE only of this node
  * CLUSTER FOLLOW REACHED link offset [HERE]       1 if the cluster has everything up to this offset of the upstream
- * CLUSTER FOLLOW TAKEOVER [HERE]                  moves the writes of clients from the upstream to the cluster: a JSON document
+ * CLUSTER FOLLOW TAKEOVER [STOPPED] [HERE]        moves the writes of clients from the upstream to the cluster: a JSON document. STOPPED
+ *                                                 says that no client writes to the upstream any more
+ * CLUSTER FOLLOW CHECK host port [options]        what a take-over from this primary would find: a JSON document. The options are those
+ *                                                 of START. Any node answers this itself
  * </pre>
  */
 public final class LinkReports {
 
     private static final String HERE = "HERE";
+    private static final String STOPPED = "STOPPED";
     private static final int ANSWER_MS = 5000;
     private static final int TAKE_OVER_MS = 30_000;
 
@@ -47,7 +54,7 @@ public final class LinkReports {
         this.services = services;
     }
 
-    /** Runs {@code CLUSTER FOLLOW STATUS}, {@code REACHED} or {@code TAKEOVER}. */
+    /** Runs {@code CLUSTER FOLLOW STATUS}, {@code REACHED}, {@code CHECK} or {@code TAKEOVER}. */
     public void run(NodeCall call) {
         boolean here = call.is(call.argc() - 1, HERE);
         int words = here ? call.argc() - 1 : call.argc();
@@ -61,12 +68,15 @@ public final class LinkReports {
             long offset = Arguments.integer(call.request(), 4);
             answer(call, here ? null : other, List.of("REACHED", name, Long.toString(offset)),
                     reply -> reply.integer(reached(name, offset) ? 1 : 0));
-        } else if (call.is(2, "TAKEOVER") && words == 3) {
+        } else if (call.is(2, "TAKEOVER") && (words == 3 || words == 4 && call.is(3, STOPPED))) {
             if (here || other == null) {
-                defer(call, TAKE_OVER_MS, () -> Frame.Bulk.of(runner.takeOver()));
+                defer(call, TAKE_OVER_MS, () -> Frame.Bulk.of(runner.takeOver(words == 4)));
             } else {
-                ask(call, other, TAKE_OVER_MS, List.of("TAKEOVER"));
+                ask(call, other, TAKE_OVER_MS, words == 4 ? List.of("TAKEOVER", STOPPED) : List.of("TAKEOVER"));
             }
+        } else if (call.is(2, "CHECK")) {
+            FollowPlan intended = FollowCommands.plan(call);
+            defer(call, TAKE_OVER_MS, () -> Frame.Bulk.of(check(intended)));
         } else {
             throw Errors.SYNTAX;
         }
@@ -80,6 +90,18 @@ public final class LinkReports {
 
     private boolean reached(String name, long offset) {
         return runner.isSettled() && runner.links().stream().anyMatch(link -> link.name().equals(name) && link.hasReached(offset));
+    }
+
+    private String check(FollowPlan intended) throws IOException {
+        try (ShardWrites upstream = new ShardWrites(new Server(intended.host(), intended.port()), intended, services)) {
+            Json found = new Json();
+            try {
+                upstream.examine();
+            } catch (IOException failure) {
+                found.put("problem", failure.getMessage());
+            }
+            return found.putTexts("gaps", upstream.gaps()).putTexts("warnings", upstream.warnings()).toString();
+        }
     }
 
     private String status(@Nullable FollowPlan latest) {
@@ -138,6 +160,8 @@ public final class LinkReports {
             try {
                 Frame answer = task.run();
                 client.answer(reply -> pass(answer, reply));
+            } catch (CommandException refusal) {
+                client.answer(reply -> reply.error(refusal.text()));
             } catch (IOException | RuntimeException failure) {
                 client.answer(reply -> reply.error("TRYAGAIN " + failure.getMessage()));
             }

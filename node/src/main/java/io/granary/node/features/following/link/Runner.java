@@ -221,13 +221,13 @@ public final class Runner implements AutoCloseable {
     }
 
     /** Lets the cluster take over from the upstream. Returns a JSON document. Waits for some seconds at most. */
-    String takeOver() throws IOException {
+    String takeOver(boolean writersStopped) throws IOException {
         FollowPlan latest = plan;
         List<Link> all = List.copyOf(links.values());
         if (latest == null || !latest.isInForce() || all.isEmpty() || !isSettled()) {
             throw new IOException("this node does not follow all primaries of the source at this moment");
         }
-        return takeOver.run(latest, all);
+        return takeOver.run(latest, all, writersStopped);
     }
 
     /** Why this node has no links although it is the runner, or null. */

@@ -9,6 +9,7 @@ import io.granary.node.features.following.link.StoredLink.State;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.NodeConnection;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,9 +30,10 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * 1. the upstream lets all writes wait, for a limited time
  * 2. the cluster gets the changes up to the last write
- * 3. the upstream refuses writes
+ * 3. the upstream and its replicas refuse writes, and the runner proves this
  * 4. the runner stores its decision in the cluster
  * 5. the cluster accepts writes
+ * 6. the upstream ends the connections of its clients, and saves the refusal
  * </pre>
  *
  * <p>WHY NO WRITE IS LOST OR REFUSED FOR LONG. At no time do both sides accept writes, because 3 comes before 5. The runner may fail in
@@ -42,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * cluster has taken over ({@code MarkerUpkeep}). A replica that had no connection in step 4 does not have it, so the next runner also asks
  * the other nodes.
  *
- * <p>If the upstream does not allow step 3, step 4 has to begin before the pause ends.
+ * <p>If step 3 has gaps ({@link ShardWrites}), only the operator can keep clients from writing there, and has to say so.
  */
 final class TakeOver {
 
@@ -68,21 +71,7 @@ final class TakeOver {
     private volatile @Nullable FollowPlan clean;
 
     /** A link and its upstream. */
-    private static final class Side {
-
-        private final Link link;
-        private final UpstreamWrites upstream;
-        private volatile long offset;
-
-        Side(Link link, UpstreamWrites upstream) {
-            this.link = link;
-            this.upstream = upstream;
-        }
-
-        boolean hasAll() {
-            return link.hasReached(offset);
-        }
-    }
+    private record Side(Link link, ShardWrites upstream) {}
 
     /** A step at one side. */
     private interface Step {
@@ -103,8 +92,12 @@ final class TakeOver {
         this.closed = closed;
     }
 
-    /** Does all steps, and describes the result as JSON. If it fails, the upstream accepts writes, or will do so soon. */
-    String run(FollowPlan plan, List<Link> links) throws IOException {
+    /**
+     * Does all steps, and describes the result as JSON. If it fails, the upstream accepts writes, or will do so soon.
+     *
+     * @param writersStopped whether the operator has said that no client writes to the upstream any more
+     */
+    String run(FollowPlan plan, List<Link> links, boolean writersStopped) throws IOException {
         takeTurn();
         List<Side> sides = new ArrayList<>();
         links.forEach(link -> link.keepSlots(true));
@@ -112,20 +105,32 @@ final class TakeOver {
             if (isDecided(plan)) {
                 throw new IOException(TAKEN);
             }
-            boolean refusable = true;
-            boolean full = false;
             for (Link link : links) {
-                Side side = new Side(link, new UpstreamWrites(link.servers().getFirst(), plan, services));
-                sides.add(side);
-                refusable &= side.upstream.mayRefuse();
-                full |= !side.upstream.pausesOnlyWrites();
+                sides.add(new Side(link, new ShardWrites(link.servers().getFirst(), plan, services)));
             }
-            return run(plan, sides, refusable, full);
+            atEach(sides, side -> side.upstream.examine());
+            List<String> gaps = collect(sides, ShardWrites::gaps);
+            if (!gaps.isEmpty() && !writersStopped) {
+                throw Errors.err(String.join("; ", gaps) + ". Stop the applications that write, and add --writers-stopped");
+            }
+            long waitedMs = moveWrites(plan, sides, gaps.isEmpty());
+            atEach(sides, side -> side.upstream.conclude());
+            return new Json()
+                    .put("waitedMs", waitedMs)
+                    .put("sourceRefusesWrites", gaps.isEmpty())
+                    .put("commandsToGoBack", collect(sides, ShardWrites::commandsToGoBack))
+                    .putTexts("gaps", gaps)
+                    .putTexts("warnings", collect(sides, ShardWrites::warnings))
+                    .toString();
         } finally {
             sides.forEach(side -> side.upstream.close());
             links.forEach(link -> link.keepSlots(false));
             turn.unlock();
         }
+    }
+
+    private static List<String> collect(List<Side> sides, Function<ShardWrites, List<String>> texts) {
+        return sides.stream().flatMap(side -> texts.apply(side.upstream).stream()).distinct().toList();
     }
 
     /** Waits a moment, because {@link #settle} has the turn now and then. */
@@ -140,18 +145,19 @@ final class TakeOver {
         }
     }
 
-    private String run(FollowPlan plan, List<Side> sides, boolean refusable, boolean full) throws IOException {
+    /** Steps 1 to 5. Returns for how many milliseconds no side has accepted writes. */
+    private long moveWrites(FollowPlan plan, List<Side> sides, boolean provable) throws IOException {
+        boolean full = !sides.stream().allMatch(side -> side.upstream.primary().pausesOnlyWrites());
         long begun = services.clock().nanos();
+        long late = begun + TimeUnit.MILLISECONDS.toNanos(full ? LAST_CHANGES_IN_FULL_PAUSE_MS : LAST_CHANGES_MS);
         clean = null;
         try {
-            atEach(sides, side -> side.offset = side.upstream.pause(full ? FULL_PAUSE_MS : PAUSE_MS));
-            requireSlots(sides);
-            long late = begun + TimeUnit.MILLISECONDS.toNanos(full ? LAST_CHANGES_IN_FULL_PAUSE_MS : LAST_CHANGES_MS);
+            atEach(sides, side -> side.upstream.pause(full ? FULL_PAUSE_MS : PAUSE_MS));
             awaitAll(sides, late);
-            if (refusable && !full) {
-                atEach(sides, side -> side.offset = side.upstream.refuse());
-                requireSlots(sides);
-                awaitAll(sides, late);
+            atEach(sides, side -> side.upstream.refuse());
+            awaitAll(sides, late);
+            if (provable) {
+                atEach(sides, side -> side.upstream.proveRefusal());
             }
             decide(plan);
         } catch (IOException | RuntimeException failure) {
@@ -159,17 +165,7 @@ final class TakeOver {
             throw failure;
         }
         complete(plan);
-        long tookMs = TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - begun);
-        if (refusable) {
-            resume(sides);
-        }
-        return new Json()
-                .put("waitedMs", full ? Math.max(FULL_PAUSE_MS, tookMs) : tookMs)
-                .put("sourceRefusesWrites", refusable)
-                .put("commandsToGoBack", sides.stream().map(side -> new Json()
-                        .put("source", side.upstream.server().toString()).put("command", side.upstream.commandToAccept()).toString())
-                        .toList())
-                .toString();
+        return Math.max(full ? FULL_PAUSE_MS : 0, TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - begun));
     }
 
     /** Takes a step at all sides at the same time. */
@@ -211,12 +207,12 @@ final class TakeOver {
     private static void requireSlots(List<Side> sides) throws IOException {
         SlotSet all = SlotSet.EMPTY;
         for (Side side : sides) {
-            SlotSet slots = side.upstream.slots();
+            SlotSet slots = side.upstream.primary().slots();
             if (slots == null) {
                 return;
             }
             if (!side.link.has(slots)) {
-                throw new IOException("slots of " + side.upstream.server() + " have moved a moment ago; try again");
+                throw new IOException("slots of " + side.upstream.primary().server() + " have moved a moment ago; try again");
             }
             all = all.plus(slots);
         }
@@ -226,10 +222,11 @@ final class TakeOver {
     }
 
     private void awaitAll(List<Side> sides, long lateNanos) throws IOException {
+        requireSlots(sides);
         for (Side side : sides) {
-            while (!side.hasAll()) {
+            while (!side.link.hasReached(side.upstream.offset())) {
                 if (closed.getAsBoolean() || services.clock().nanos() - lateNanos >= 0) {
-                    throw new IOException("the last changes of " + side.upstream.server() + " did not arrive in time");
+                    throw new IOException("the last changes of " + side.upstream.primary().server() + " did not arrive in time");
                 }
                 LockSupport.parkNanos(POLL_NANOS);
             }
@@ -244,19 +241,11 @@ final class TakeOver {
         try {
             atEach(sides, side -> {
                 side.upstream.accept();
-                side.upstream.resume();
+                side.upstream.primary().resume();
             });
             clean = plan;
         } catch (IOException _) {
             // the pause ends by itself, and the next poll tries the rest again
-        }
-    }
-
-    private static void resume(List<Side> sides) {
-        try {
-            atEach(sides, side -> side.upstream.resume());
-        } catch (IOException _) {
-            // the pause ends by itself
         }
     }
 
@@ -371,21 +360,15 @@ final class TakeOver {
                 return;
             }
             for (Server server : upstreams) {
-                accept(server, plan);
+                try (ShardWrites upstream = new ShardWrites(server, plan, services)) {
+                    upstream.accept();
+                }
             }
             clean = plan;
         } catch (IOException reason) {
             services.log().debug("The source may still refuse writes: " + reason.getMessage());
         } finally {
             turn.unlock();
-        }
-    }
-
-    private void accept(Server server, FollowPlan plan) throws IOException {
-        try (UpstreamWrites upstream = new UpstreamWrites(server, plan, services)) {
-            upstream.accept();
-        } catch (NodeConnection.Refusal _) {
-            // a user who may not change settings has not done so
         }
     }
 

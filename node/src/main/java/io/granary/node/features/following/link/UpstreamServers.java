@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -168,18 +169,17 @@ final class UpstreamServers {
                         (first, _) -> first));
     }
 
+    /** The replicas that INFO of a server lists. */
+    static List<Server> replicas(Map<String, String> facts) {
+        return facts.entrySet().stream().filter(fact -> fact.getKey().matches("slave\\d+"))
+                .map(fact -> Server.of(field(fact.getValue(), "ip"), field(fact.getValue(), "port"))).filter(Objects::nonNull).toList();
+    }
+
     private synchronized void remember(Server primary, Map<String, String> facts) {
         long now = services.clock().nanos();
         known.forEach(server -> seenNanos.putIfAbsent(server, now));
         Set<Server> all = new LinkedHashSet<>(List.of(primary));
-        facts.forEach((name, value) -> {
-            if (name.matches("slave\\d+")) {
-                Server replica = Server.of(field(value, "ip"), field(value, "port"));
-                if (replica != null) {
-                    all.add(replica);
-                }
-            }
-        });
+        all.addAll(replicas(facts));
         all.add(named);
         all.forEach(server -> seenNanos.put(server, now));
         seenNanos.values().removeIf(seen -> now - seen > FORGOTTEN_NANOS);

@@ -7,14 +7,18 @@ import io.granary.node.network.NodeConnection;
 import io.granary.resp.Frame;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.SlotSet;
+import io.granary.slots.SlotTags;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Lets the writes of clients wait at one primary of the upstream, and refuses them. Changes settings only, no data. For one thread. */
+/** Lets the writes of clients wait at one server of the upstream, and refuses them. Changes settings only, no data. For one thread. */
 final class UpstreamWrites implements AutoCloseable {
 
     /**
@@ -25,16 +29,20 @@ final class UpstreamWrites implements AutoCloseable {
     /** The default of Redis. With 0, a server does not count its replicas. */
     private static final String LAG_SECONDS = "10";
     private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\..*");
+    private static final SlotTags TAGS = new SlotTags();
 
     private final Server server;
     private final NodeConnection connection;
+    /** The reply to INFO when the connection began. */
+    private final Map<String, String> facts;
     private final int version;
     /** The setting that makes a server refuse writes. */
     private final String replicas;
     private final String lag;
-    /** How many replicas the server needs without a take-over; -1 if this user may not change it. */
-    private int replicasBefore = -1;
-    private final boolean clustered;
+    /** How many replicas the server needs without a take-over. */
+    private int replicasBefore;
+    /** The requests that let the server refuse writes; empty until it is known that the server allows them. */
+    private final List<String[]> refusal = new ArrayList<>();
     /** The slots that the server owned at the last offset; null if it is no cluster. */
     private @Nullable SlotSet slots;
 
@@ -42,13 +50,12 @@ final class UpstreamWrites implements AutoCloseable {
         this.server = server;
         connection = services.nodes().openServer(server.address(), plan.tls(), new Login(plan.username(), plan.password()));
         try {
-            Map<String, String> facts = UpstreamServers.facts(connection.order("INFO", "server"));
-            version = version(facts.get("redis_version"));
-            clustered = "cluster".equals(facts.get("redis_mode"));
+            facts = UpstreamServers.facts(connection.order("INFO"));
         } catch (IOException e) {
             connection.close();
             throw e;
         }
+        version = version(facts.get("redis_version"));
         String kind = version >= 500 ? "replicas" : "slaves";
         replicas = "min-" + kind + "-to-write";
         lag = "min-" + kind + "-max-lag";
@@ -60,8 +67,19 @@ final class UpstreamWrites implements AutoCloseable {
         return found.matches() ? 100 * Integer.parseInt(found.group(1)) + Integer.parseInt(found.group(2)) : Integer.MAX_VALUE;
     }
 
+    // ---- what the server is
+
     Server server() {
         return server;
+    }
+
+    List<Server> replicas() {
+        return UpstreamServers.replicas(facts);
+    }
+
+    /** Whether this server has the history of another one. The address that a primary knows of its replica may lead elsewhere from here. */
+    boolean isReplicaOf(UpstreamWrites other) {
+        return "slave".equals(facts.get("role")) && Objects.equals(facts.get("master_replid"), other.facts.get("master_replid"));
     }
 
     /** Whether a pause concerns only writes, and can be ended. Before Redis 6.2, the server answers nothing during a pause. */
@@ -69,26 +87,52 @@ final class UpstreamWrites implements AutoCloseable {
         return version >= 602;
     }
 
-    /** Reads what {@link #refuse} changes. Returns whether the server allows the change. */
-    boolean mayRefuse() throws IOException {
-        try {
-            int now = setting(replicas) % NEVER_ENOUGH;
-            if (setting(lag) == 0) {
-                connection.order("CONFIG", "SET", replicas, "0");
-                connection.order("CONFIG", "SET", lag, LAG_SECONDS);
-                now = 0;
-            }
-            connection.order("CONFIG", "SET", replicas, Integer.toString(now));
-            replicasBefore = now;
-            return true;
-        } catch (NodeConnection.Refusal _) {
-            return false;
+    /** Before Redis 7, scripts write although the server has too few replicas. */
+    boolean canRefuseScripts() {
+        return version >= 700;
+    }
+
+    boolean hasConfigurationFile() {
+        return !facts.getOrDefault("config_file", "").isEmpty();
+    }
+
+    /** The slots that the server owned when it told the end of its log last; null if it is no cluster. */
+    @Nullable SlotSet slots() {
+        return slots;
+    }
+
+    /** The names of its search indexes; none if the server has no search, or this user may not ask. */
+    List<String> indexes() throws IOException {
+        Frame names = connection.ask(RequestEncoder.encode("FT._LIST"));
+        return names instanceof Frame.Array ? names.items().stream().map(Frame::text).sorted().toList() : List.of();
+    }
+
+    // ---- before the take-over
+
+    /**
+     * Finds out how the server can refuse writes, and changes nothing.
+     *
+     * @throws NodeConnection.Refusal if the server does not allow the setting
+     */
+    void prepareRefusal() throws IOException {
+        int present = setting(replicas);
+        boolean counts = setting(lag) > 0;
+        connection.order("CONFIG", "SET", replicas, Integer.toString(present));
+        replicasBefore = counts ? present % NEVER_ENOUGH : 0;
+        refusal.add(new String[] {"CONFIG", "SET", replicas, Integer.toString(NEVER_ENOUGH + replicasBefore)});
+        if (!counts) {
+            refusal.add(new String[] {"CONFIG", "SET", lag, LAG_SECONDS});
         }
+    }
+
+    boolean canRefuse() {
+        return !refusal.isEmpty();
     }
 
     private int setting(String name) throws IOException {
         Frame found = connection.ask(RequestEncoder.encode("CONFIG", "GET", name));
         if (found.isError()) {
+            // throws the error
             connection.order("CONFIG", "GET", name);
         }
         List<Frame> words = found.items();
@@ -98,39 +142,75 @@ final class UpstreamWrites implements AutoCloseable {
         return Integer.parseInt(words.getLast().text());
     }
 
+    /** Sends what {@link #pause} sends, with a time of 0. */
+    void rehearsePause() throws IOException {
+        offsetAfter(List.<String[]>of(pauseRequest(0)));
+    }
+
+    /** The replies to a plain write and to a script that writes. Both delete a key that does not exist. Writes must not be paused. */
+    List<Frame> probe() throws IOException {
+        SlotSet owned = slots;
+        String key = "granary:probe:{" + TAGS.of(owned == null || owned.isEmpty() ? 0 : owned.next(0)) + "}" + UUID.randomUUID();
+        Frame plain = connection.ask(RequestEncoder.encode("DEL", key));
+        return canRefuseScripts()
+                ? List.of(plain, connection.ask(RequestEncoder.encode("EVAL", "return redis.call('DEL', KEYS[1])", "1", key)))
+                : List.of(plain);
+    }
+
+    // ---- the take-over
+
     /**
-     * Lets the writes of all clients wait, and returns the offset after the last write. A server that answers nothing during the pause
-     * also gets the order to refuse writes afterwards, if it allows this.
+     * Lets the writes of all clients wait, and returns the offset after the last write. A server that answers nothing during the pause also
+     * gets the order to refuse writes afterwards, if it allows this.
      */
     long pause(int ms) throws IOException {
-        String time = Integer.toString(ms);
-        if (pausesOnlyWrites()) {
-            return offsetAfter(List.<String[]>of(new String[] {"CLIENT", "PAUSE", time, "WRITE"}));
+        List<String[]> requests = new ArrayList<>();
+        requests.add(pauseRequest(ms));
+        if (!pausesOnlyWrites()) {
+            requests.addAll(refusal);
         }
-        String[] pause = {"CLIENT", "PAUSE", time};
-        return offsetAfter(replicasBefore < 0 ? List.<String[]>of(pause) : List.of(pause, refusal()));
+        return offsetAfter(requests);
+    }
+
+    private String[] pauseRequest(int ms) {
+        String time = Integer.toString(ms);
+        return pausesOnlyWrites() ? new String[] {"CLIENT", "PAUSE", time, "WRITE"} : new String[] {"CLIENT", "PAUSE", time};
     }
 
     /**
-     * From now on, the server answers writes with an error, so that a forgotten client notices that it writes to the wrong server. Returns
-     * the end of the replication log.
+     * From now on, the primary answers writes with an error if it can, so that a forgotten client notices that it writes to the wrong
+     * server. Returns the end of the replication log.
      */
     long refuse() throws IOException {
-        return offsetAfter(List.<String[]>of(refusal()));
+        return offsetAfter(refusal);
     }
 
-    private String[] refusal() {
-        return new String[] {"CONFIG", "SET", replicas, Integer.toString(NEVER_ENOUGH + replicasBefore)};
+    /** The replica will refuse writes if it is promoted. Fails if it was promoted before, because it may have accepted writes then. */
+    void refuseAsReplica() throws IOException {
+        for (String[] request : refusal) {
+            connection.order(request);
+        }
+        if (!"slave".equals(UpstreamServers.facts(connection.order("INFO", "replication")).get("role"))) {
+            throw new IOException(server + " has become a primary");
+        }
     }
 
     /** Runs requests in a transaction, and returns the end of the replication log after them. */
     private long offsetAfter(List<String[]> requests) throws IOException {
+        // Valkey has no redis_mode
+        boolean clustered = "1".equals(facts.get("cluster_enabled"));
         connection.order("MULTI");
-        for (String[] request : requests) {
-            connection.order(request);
+        try {
+            for (String[] request : requests) {
+                connection.order(request);
+            }
+            connection.order(clustered ? new String[] {"CLUSTER", "NODES"} : new String[] {"PING"});
+            connection.order("INFO", "replication");
+        } catch (NodeConnection.Refusal refused) {
+            // fails, and so ends the transaction without the right to DISCARD
+            connection.ask(RequestEncoder.encode("EXEC"));
+            throw new IOException(server + ": " + refused.text(), refused);
         }
-        connection.order(clustered ? new String[] {"CLUSTER", "NODES"} : new String[] {"PING"});
-        connection.order("INFO", "replication");
         Frame results = connection.ask(RequestEncoder.encode("EXEC"));
         for (Frame result : results.isError() ? List.of(results) : results.items()) {
             if (result.isError()) {
@@ -138,24 +218,11 @@ final class UpstreamWrites implements AutoCloseable {
             }
         }
         slots = clustered ? UpstreamTopology.own(results.items().get(requests.size()).text()) : null;
-        Map<String, String> facts = UpstreamServers.facts(results.items().getLast().text());
-        if (!"master".equals(facts.get("role"))) {
+        Map<String, String> replication = UpstreamServers.facts(results.items().getLast().text());
+        if (!"master".equals(replication.get("role"))) {
             throw new IOException(server + " is no longer a primary");
         }
-        return Long.parseLong(facts.getOrDefault("master_repl_offset", "0"));
-    }
-
-    /** The slots that the server owned when it told the end of its log last; null if it is no cluster. */
-    @Nullable SlotSet slots() {
-        return slots;
-    }
-
-    /** Lets the server accept writes again if a take-over has made it refuse them. */
-    void accept() throws IOException {
-        int now = setting(replicas);
-        if (now >= NEVER_ENOUGH) {
-            connection.order("CONFIG", "SET", replicas, Integer.toString(now - NEVER_ENOUGH));
-        }
+        return Long.parseLong(replication.getOrDefault("master_repl_offset", "0"));
     }
 
     /** Ends the pause. */
@@ -165,9 +232,39 @@ final class UpstreamWrites implements AutoCloseable {
         }
     }
 
+    /** Writes the settings into the configuration file, as Sentinel does after a failover. */
+    void saveSettings() throws IOException {
+        connection.order("CONFIG", "REWRITE");
+    }
+
+    /** Ends the connections of all other clients. Otherwise, workers in BRPOP and subscribers would wait here for ever. */
+    void disconnectClients() throws IOException {
+        connection.order("CLIENT", "KILL", "TYPE", "normal");
+        connection.order("CLIENT", "KILL", "TYPE", "pubsub");
+    }
+
+    // ---- the way back
+
+    /** Whether a take-over has made the server refuse writes. */
+    boolean refuses() throws IOException {
+        try {
+            return setting(replicas) >= NEVER_ENOUGH;
+        } catch (NodeConnection.Refusal _) {
+            // a user who may not read the setting has not changed it
+            return false;
+        }
+    }
+
+    /** Lets the server accept writes again if a take-over has made it refuse them. */
+    void accept() throws IOException {
+        if (refuses()) {
+            connection.order("CONFIG", "SET", replicas, Integer.toString(setting(replicas) % NEVER_ENOUGH));
+        }
+    }
+
     /** The command with which an operator lets the server accept writes again. */
     String commandToAccept() {
-        return "CONFIG SET " + replicas + " " + Math.max(0, replicasBefore);
+        return "CONFIG SET " + replicas + " " + replicasBefore;
     }
 
     @Override

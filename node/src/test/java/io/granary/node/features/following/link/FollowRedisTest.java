@@ -122,7 +122,8 @@ class FollowRedisTest {
             source.ask("SET", "key", "text");
             follow(cluster, source);
             awaitReached(source, cluster);
-            String script = "redis.set_repl(redis.REPL_NONE) redis.call('DEL', KEYS[1]) redis.set_repl(redis.REPL_ALL) return redis.call('RPUSH', KEYS[1], 1)";
+            String script = "redis.set_repl(redis.REPL_NONE) redis.call('DEL', KEYS[1]) redis.set_repl(redis.REPL_ALL) "
+                    + "return redis.call('RPUSH', KEYS[1], 1)";
             assertThat(source.ask("EVAL", script, "1", "key").text()).isEqualTo("1");
             source.ask("SET", "later", "1");
             awaitReached(source, cluster);

@@ -1,0 +1,197 @@
+package io.granary.node.features.following.link;
+
+import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.link.UpstreamServers.Server;
+import io.granary.node.network.NodeConnection;
+import io.granary.resp.Frame;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The part of a take-over at one primary of the upstream and at its replicas. A <i>gap</i> is a way in which these servers could still
+ * accept writes afterwards. A <i>warning</i> is anything else that the operator has to know. For one thread at a time.
+ */
+final class ShardWrites implements AutoCloseable {
+
+    private static final int SERVERS_MAX = 32;
+    private static final String REFUSED = "NOREPLICAS";
+
+    private final FollowPlan plan;
+    private final LinkServices services;
+    private final UpstreamWrites primary;
+    /** The primary, its replicas, and theirs. */
+    private final List<UpstreamWrites> servers = new ArrayList<>();
+    private final List<UpstreamWrites> saved = new ArrayList<>();
+    private final List<String> gaps = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
+    private long offset;
+
+    ShardWrites(Server server, FollowPlan plan, LinkServices services) throws IOException {
+        this.plan = plan;
+        this.services = services;
+        primary = new UpstreamWrites(server, plan, services);
+        servers.add(primary);
+    }
+
+    UpstreamWrites primary() {
+        return primary;
+    }
+
+    List<String> gaps() {
+        return gaps;
+    }
+
+    List<String> warnings() {
+        return warnings;
+    }
+
+    /** The end of the primary's log after the last write. */
+    long offset() {
+        return offset;
+    }
+
+    /** Finds the gaps and the warnings, and changes nothing. Fails if a take-over would fail. */
+    void examine() throws IOException {
+        List<String> indexes = primary.indexes();
+        if (!indexes.isEmpty()) {
+            warnings.add("the cluster may lack these search indexes, because it does not copy definitions: " + String.join(", ", indexes)
+                    + ". After the take-over, create those that FT._LIST does not show, with their aliases, synonyms and dictionaries");
+        }
+        connectToReplicas();
+        for (UpstreamWrites each : servers) {
+            try {
+                each.prepareRefusal();
+            } catch (NodeConnection.Refusal refusal) {
+                gaps.add(each.server() + " does not allow CONFIG, so it cannot refuse writes (" + refusal.text().strip() + ")");
+            }
+            if (each.canRefuse() && !each.canRefuseScripts()) {
+                gaps.add(each.server() + " is older than Redis 7, so its scripts can write although it refuses other writes");
+            }
+            if (each.canRefuse() && !each.hasConfigurationFile()) {
+                warnings.add(each.server() + " has no configuration file, so after a take-over it refuses writes only until it restarts");
+            }
+        }
+        primary.rehearsePause();
+        primary.probe().stream().filter(reply -> reply.isError() && !isRefusal(reply)).findFirst().ifPresent(error -> gaps.add(
+                primary.server() + " does not allow DEL and EVAL of a key granary:probe:*, which prove that it refuses writes ("
+                        + error.text().strip() + ")"));
+    }
+
+    private void connectToReplicas() {
+        for (int i = 0; i < servers.size(); i++) {
+            UpstreamWrites parent = servers.get(i);
+            for (Server address : parent.replicas()) {
+                try {
+                    servers.add(openReplica(address, parent));
+                } catch (IOException failure) {
+                    gaps.add("the replica " + address + " would accept writes after a failover (" + failure.getMessage() + ")");
+                }
+            }
+        }
+    }
+
+    private UpstreamWrites openReplica(Server address, UpstreamWrites parent) throws IOException {
+        if (servers.size() == SERVERS_MAX) {
+            throw new IOException("a take-over changes at most " + SERVERS_MAX + " servers of a shard");
+        }
+        UpstreamWrites replica = new UpstreamWrites(address, plan, services);
+        if (!replica.isReplicaOf(parent)) {
+            replica.close();
+            throw new IOException("the server at this address is not in sync with " + parent.server());
+        }
+        return replica;
+    }
+
+    private List<UpstreamWrites> replicas() {
+        return servers.subList(1, servers.size());
+    }
+
+    private static boolean isRefusal(Frame reply) {
+        // the error of a script may begin with other words
+        return reply.isError() && reply.text().contains(REFUSED);
+    }
+
+    void pause(int ms) throws IOException {
+        offset = primary.pause(ms);
+    }
+
+    /** The replicas come last, so that none of them refuses writes unless its primary does. */
+    void refuse() throws IOException {
+        if (primary.pausesOnlyWrites()) {
+            offset = primary.refuse();
+        }
+        for (UpstreamWrites replica : replicas()) {
+            replica.refuseAsReplica();
+        }
+    }
+
+    /** Ends the pause, and fails unless the primary refuses a plain write and a script. */
+    void proveRefusal() throws IOException {
+        primary.resume();
+        for (Frame reply : primary.probe()) {
+            if (!isRefusal(reply)) {
+                throw new IOException(primary.server() + " should refuse writes, but answers one with " + reply.text());
+            }
+        }
+    }
+
+    /** The cluster has taken over. Nothing can undo that, so each failure becomes a warning. */
+    void conclude() {
+        for (UpstreamWrites each : servers) {
+            try {
+                each.disconnectClients();
+            } catch (IOException failure) {
+                warnings.add("blocked clients and subscribers still wait at " + each.server() + " (" + failure.getMessage() + ")");
+            }
+            try {
+                if (each.canRefuse() && each.hasConfigurationFile()) {
+                    each.saveSettings();
+                    saved.add(each);
+                }
+            } catch (IOException failure) {
+                warnings.add(each.server() + " refuses writes only until it restarts (" + failure.getMessage() + ")");
+            }
+        }
+        try {
+            if (primary.canRefuse()) {
+                primary.resume();
+            }
+        } catch (IOException _) {
+            // the pause ends by itself
+        }
+    }
+
+    /** Lets the servers accept writes again, if this or an earlier take-over has made them refuse writes. */
+    void accept() throws IOException {
+        if (!primary.refuses()) {
+            return;
+        }
+        if (replicas().isEmpty()) {
+            connectToReplicas();
+        }
+        for (UpstreamWrites replica : replicas()) {
+            try {
+                replica.accept();
+            } catch (IOException failure) {
+                services.log().warning("The replica " + replica.server() + " of the followed server may refuse writes after a failover, "
+                        + "because of its min-replicas-to-write: " + failure.getMessage());
+            }
+        }
+        primary.accept();
+    }
+
+    /** How an operator lets each server accept writes again, as JSON objects. */
+    List<String> commandsToGoBack() {
+        return servers.stream().filter(UpstreamWrites::canRefuse).map(each -> new Json()
+                .put("source", each.server().toString())
+                .put("command", each.commandToAccept())
+                .put("saved", saved.contains(each))
+                .toString()).toList();
+    }
+
+    @Override
+    public void close() {
+        servers.forEach(UpstreamWrites::close);
+    }
+}

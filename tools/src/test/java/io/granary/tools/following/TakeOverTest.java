@@ -1,0 +1,176 @@
+package io.granary.tools.following;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.conformance.Patience;
+import io.granary.slots.Slot;
+import io.granary.tools.client.Address;
+import io.granary.tools.client.Connection;
+import io.granary.tools.granary.Run;
+import io.granary.tools.trial.TrialNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** After a take-over, the old side accepts no write and keeps no client. If that is not sure, there is no take-over. */
+@Tag("system")
+@ExtendWith(Patience.class)
+class TakeOverTest {
+
+    private static final String SCRIPT = "return redis.call('RPUSH', KEYS[1], 'job')";
+
+    @TempDir
+    private Path folder;
+
+    @ParameterizedTest
+    @EnumSource(names = {"REDIS_7", "REDIS_8", "VALKEY_9"})
+    void theOldSideDisconnectsClientsAndRefusesWritesAlsoAfterARestartAndAFailover(OldServer program) throws IOException {
+        try (OldSide old = new OldSide(program, folder)) {
+            TrialNode primary = old.start();
+            TrialNode replica = old.startReplicaOf(primary);
+            primary.ask("SET", "key", "value");
+            assertThat(old.follow(primary).err()).isEmpty();
+            try (Connection worker = Connection.open(primary.address(), OldSide.TIMEOUT_MS);
+                    Connection subscriber = Connection.open(replica.address(), OldSide.TIMEOUT_MS)) {
+                worker.send("BRPOP", "jobs", 0);
+                subscriber.call("SUBSCRIBE", "news");
+                await().until(() -> primary.info("clients").number("blocked_clients") == 1);
+
+                Run run = Run.expecting(0, "take-over", old.node());
+
+                assertThat(run.err()).isEmpty();
+                assertThat(run.out()).contains("to let " + replica.address() + " accept writes again", "then CONFIG REWRITE");
+                requireClosed(worker);
+                requireClosed(subscriber);
+            }
+            assertThat(old.askCluster("GETSET", "key", "new")).isEqualTo("value");
+            primary.kill();
+            replica.ask("REPLICAOF", "NO", "ONE");
+            OldServer.start(primary);
+            requireRefusal(primary);
+            requireRefusal(replica);
+        }
+    }
+
+    private static void requireClosed(Connection client) {
+        assertThatThrownBy(client::receive).isInstanceOf(IOException.class).hasMessageContaining("closed");
+    }
+
+    private static void requireRefusal(TrialNode server) {
+        assertThatThrownBy(() -> server.ask("SET", "key", "late")).hasMessageContaining("NOREPLICAS");
+        assertThatThrownBy(() -> server.ask("EVAL", SCRIPT, 1, "jobs")).hasMessageContaining("NOREPLICAS");
+    }
+
+    @Test
+    void scriptsOfRedis6AreAGap() throws IOException {
+        try (OldSide old = new OldSide(OldServer.REDIS_6, folder)) {
+            TrialNode server = old.start();
+
+            requireStoppedWriters(old, server, "its scripts can write");
+
+            assertThatThrownBy(() -> server.ask("SET", "key", "late")).hasMessageStartingWith("NOREPLICAS");
+            assertThat(server.ask("EVAL", SCRIPT, 1, "jobs")).as("the gap is real").isEqualTo("1");
+        }
+    }
+
+    @Test
+    void aServerWithoutConfigIsAGap() throws IOException {
+        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+            requireStoppedWriters(old, old.start("--rename-command", "CONFIG", ""), "does not allow CONFIG");
+        }
+    }
+
+    @Test
+    void aReplicaThatTheNodesCannotUseIsAGap() throws IOException {
+        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+            TrialNode primary = old.start();
+            TrialNode replica = old.startReplicaOf(primary);
+            replica.ask("CONFIG", "SET", "requirepass", "another");
+
+            requireStoppedWriters(old, primary, "the replica " + replica.address() + " would accept writes");
+        }
+    }
+
+    private static void requireStoppedWriters(OldSide old, TrialNode server, String gap) throws IOException {
+        assertThat(old.follow(server).err()).contains(gap, "--writers-stopped");
+        assertThat(Run.of("take-over", old.node()).err()).contains("has not taken over", gap, "--writers-stopped");
+        old.requireFollowing(server);
+
+        Run run = Run.expecting(0, "take-over", old.node(), "--writers-stopped");
+
+        assertThat(run.err()).contains(gap, "may accept writes");
+        assertThat(run.out()).doesNotContain("refuses writes");
+        assertThat(old.askCluster("GETSET", "latest", "new")).isEqualTo("value");
+    }
+
+    /** The name DEL leads to a command that only reads, so the server answers the probe in spite of the setting. */
+    @Test
+    void aRefusalThatCannotBeProvenIsUndone() throws IOException {
+        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+            TrialNode primary = old.start("--rename-command", "DEL", "", "--rename-command", "EXISTS", "DEL");
+            TrialNode replica = old.startReplicaOf(primary);
+            old.follow(primary);
+
+            assertThat(Run.of("take-over", old.node()).err()).contains("has not taken over", "should refuse writes");
+
+            old.requireFollowing(primary);
+            replica.ask("REPLICAOF", "NO", "ONE");
+            assertThat(replica.ask("SET", "key", "value")).isEqualTo("OK");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "VALKEY_9")
+    void aSlotThatMovesKeyByKeyDelaysTheTakeOver(OldServer program) throws IOException {
+        try (OldSide old = new OldSide(program, folder)) {
+            TrialNode from = old.start("--cluster-enabled", "yes");
+            TrialNode to = old.start("--cluster-enabled", "yes");
+            form(from, to);
+            String slot = from.ask("CLUSTER", "KEYSLOT", "{key}");
+            from.ask("MSET", "{key}1", "one", "{key}2", "two");
+            old.follow(from);
+            to.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", from.ask("CLUSTER", "MYID"));
+            from.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", to.ask("CLUSTER", "MYID"));
+            from.ask("MIGRATE", Address.LOOPBACK, to.address().port(), "{key}1", 0, OldSide.TIMEOUT_MS);
+
+            assertThat(Run.of("take-over", old.node(), "--writers-stopped").err()).contains("has not taken over", "are moving");
+
+            from.ask("MIGRATE", Address.LOOPBACK, to.address().port(), "{key}2", 0, OldSide.TIMEOUT_MS);
+            for (TrialNode each : List.of(to, from)) {
+                each.ask("CLUSTER", "SETSLOT", slot, "NODE", to.ask("CLUSTER", "MYID"));
+            }
+            // the command refuses until the cluster has copied the slot again
+            await().until(() -> Run.of("take-over", old.node(), "--writers-stopped").code() == 0);
+            assertThat(old.askCluster("EXISTS", "{key}1", "{key}2")).isEqualTo("2");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"REDIS_6", "REDIS_7", "REDIS_8"})
+    @Tag("soak")
+    void aSlotThatMovesKeyByKeyAtRedisDelaysTheTakeOver(OldServer program) throws IOException {
+        aSlotThatMovesKeyByKeyDelaysTheTakeOver(program);
+    }
+
+    /** The second server gets only slot 0. */
+    private static void form(TrialNode first, TrialNode second) throws IOException {
+        try (Connection connection = Connection.open(first.address(), OldSide.TIMEOUT_MS)) {
+            connection.call(Stream.concat(Stream.of("CLUSTER", "ADDSLOTS"), IntStream.range(1, Slot.COUNT).boxed()).toArray());
+        }
+        second.ask("CLUSTER", "ADDSLOTS", 0);
+        first.ask("CLUSTER", "MEET", Address.LOOPBACK, second.address().port());
+        for (TrialNode each : List.of(first, second)) {
+            await().until(() -> each.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+        }
+    }
+}
