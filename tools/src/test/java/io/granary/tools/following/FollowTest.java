@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -100,6 +101,40 @@ class FollowTest {
             } else {
                 move.requireMoved();
             }
+        }
+    }
+
+    /** Its replica lacks the decision, and its lease is still valid for a moment. */
+    @Test
+    void aLeaderThatIsCutOffInTheLastStepDoesNotTakeOverAlone() throws IOException {
+        try (Move move = move(0, true, 1000, 4 * PACE_NANOS)) {
+            NewCluster cluster = move.cluster();
+            EmbeddedNode leader = cluster.owner(HOME_OF_LINK);
+            EmbeddedNode replica = cluster.replicaOf(leader);
+            move.follow();
+            cluster.network().cut(leader.port(), replica.port());
+            move.applications().awaitWrites(20);
+            move.applications().hold();
+            move.awaitChanges();
+            CompletableFuture<Boolean> cutOff = new CompletableFuture<>();
+            move.line().before("-NOREPLICAS", () -> {
+                cluster.nodes().nodes().stream().filter(node -> node != leader)
+                        .forEach(node -> cluster.network().cut(leader.port(), node.port()));
+                cutOff.complete(true);
+            });
+
+            move.takeOverAndKill(0);
+            await().atMost(Move.PATIENCE).until(cutOff::isDone);
+            NewCluster.ask(replica, "CLUSTER", "FAILOVER", "FORCE");
+            await().atMost(Move.PATIENCE).until(() -> !move.oldServerRefusesWrites());
+
+            assertThat(NewCluster.ask(leader, "CLUSTER", "FOLLOW", "STATUS", "HERE")).doesNotContain("\"ended\"");
+            cluster.network().heal();
+            cluster.nodes().awaitOk();
+            move.applications().release();
+            move.applications().awaitWrites(20);
+            move.awaitChanges();
+            move.takeOver(Double.MAX_VALUE);
         }
     }
 

@@ -7,10 +7,13 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** A port that leads to a server, and can be cut off from it. */
 final class Line implements AutoCloseable {
@@ -22,8 +25,11 @@ final class Line implements AutoCloseable {
     private final LongAdder received = new LongAdder();
     private volatile Address end;
     private volatile boolean cut;
+    private final AtomicReference<@Nullable Trigger> trigger = new AtomicReference<>();
     /** The first connection over which so many bytes arrive fails. */
     private volatile long failsAt = Long.MAX_VALUE;
+
+    private record Trigger(String text, Runnable action) {}
 
     Line(Address end) throws IOException {
         this.end = end;
@@ -62,6 +68,19 @@ final class Line implements AutoCloseable {
 
     void mend() {
         cut = false;
+    }
+
+    /** Runs an action once, just before the next short message with this text passes. */
+    void before(String text, Runnable action) {
+        trigger.set(new Trigger(text, action));
+    }
+
+    private void runTrigger(byte[] bytes, int length) {
+        Trigger due = trigger.get();
+        if (due != null && new String(bytes, 0, length, StandardCharsets.ISO_8859_1).contains(due.text())
+                && trigger.compareAndSet(due, null)) {
+            due.action().run();
+        }
     }
 
     private void accept() {
@@ -113,12 +132,13 @@ final class Line implements AutoCloseable {
         }
     }
 
-    private static void pass(Socket from, Socket to, IntConsumer count) {
+    private void pass(Socket from, Socket to, IntConsumer count) {
         try {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             byte[] buffer = new byte[BUFFER_BYTES];
             for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
+                runTrigger(buffer, length);
                 out.write(buffer, 0, length);
                 count.accept(length);
             }

@@ -68,11 +68,15 @@ record NewCluster(EmbeddedCluster nodes, EmbeddedNetwork network) implements Aut
         return nodes.nodes().stream().filter(node -> primary.id().equals(node.view().myself().primary())).findFirst().orElseThrow();
     }
 
+    static String ask(EmbeddedNode node, Object... request) throws IOException {
+        try (Connection connection = Connection.open(Address.parse(node.address()), ACCESS)) {
+            return connection.text(request);
+        }
+    }
+
     /** Sends a replica CLUSTER FAILOVER with these options, and waits until its primary knows that it is a replica now. */
     void promote(EmbeddedNode replica, EmbeddedNode primary, String... options) throws IOException {
-        try (Connection connection = Connection.open(Address.parse(replica.address()), ACCESS)) {
-            connection.call(Stream.concat(Stream.of("CLUSTER", "FAILOVER"), Stream.of(options)).toArray());
-        }
+        ask(replica, Stream.concat(Stream.of("CLUSTER", "FAILOVER"), Stream.of(options)).toArray());
         await().atMost(PATIENCE).until(() -> replica.view().myself().isPrimary() && !primary.view().myself().isPrimary());
     }
 
@@ -80,7 +84,8 @@ record NewCluster(EmbeddedCluster nodes, EmbeddedNetwork network) implements Aut
     void failOver(int slot) {
         EmbeddedNode owner = owner(slot);
         owner.stop();
-        await().atMost(PATIENCE).until(() -> nodes.nodes().stream().filter(EmbeddedNode::isRunning).anyMatch(node -> node.view().isMine(slot)));
+        await().atMost(PATIENCE).until(() ->
+                nodes.nodes().stream().filter(EmbeddedNode::isRunning).anyMatch(node -> node.view().isMine(slot)));
         owner.start();
         nodes.awaitOk();
     }

@@ -94,13 +94,7 @@ public final class FollowCommands {
     }
 
     private @Nullable String end(Phase phase) {
-        FollowPlan plan = following.plan();
-        if (plan == null) {
-            throw FollowedCommand.NO_PLAN;
-        }
-        if (!plan.hasEnded()) {
-            following.agree(plan.in(phase));
-        }
+        plans.end(phase);
         return null;
     }
 

@@ -11,12 +11,13 @@ import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Begins to follow a server, when all nodes of the cluster can do so. Not for an event loop. */
+/** Begins to follow a server when all nodes of the cluster can do so, and ends that. Not for an event loop. */
 public final class PlanChanges {
 
     /** The error of a node that has not heard of a plan yet. */
@@ -60,21 +61,63 @@ public final class PlanChanges {
         return problem;
     }
 
-    /** Lets clients write at all nodes, this one included. A node that does not answer learns it from the others. */
-    public void end() {
-        List<Thread> threads = view.get().nodes().stream().map(node -> Thread.startVirtualThread(() -> {
-            try (NodeConnection connection = nodes.open(node)) {
-                connection.order(END_MS, "CLUSTER", "FOLLOW", "END");
-            } catch (IOException _) {
-                // it has failed, or will ask another node for the document
+    /**
+     * Lets clients write at all nodes. A node that does not answer learns it from the others.
+     *
+     * <p>This node waits until another owner of slots has ended the plan. If it is cut off, the others elect a new runner, which may let
+     * the upstream accept writes again. The end of the plan must not reach them afterwards.
+     *
+     * @return false if no other owner has answered, so that the plan is still in force here
+     */
+    public boolean end() {
+        ClusterView cluster = view.get();
+        long lateNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(END_MS);
+        List<NodeView> others = cluster.nodes().stream().filter(node -> !node.id().equals(cluster.myself().id())).toList();
+        CompletableFuture<Boolean> known = new CompletableFuture<>();
+        if (others.stream().allMatch(node -> cluster.ownedBy(node).isEmpty())) {
+            known.complete(true);
+        }
+        List<Thread> threads = others.stream().map(node -> Thread.startVirtualThread(() -> {
+            if (endAt(node, lateNanos) && !cluster.ownedBy(node).isEmpty()) {
+                known.complete(true);
             }
         })).toList();
+        if (!known.completeOnTimeout(false, END_MS, TimeUnit.MILLISECONDS).join()) {
+            return false;
+        }
+        end(Phase.ENDED);
         try {
             for (Thread thread : threads) {
                 thread.join(END_MS);
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
+        }
+        return true;
+    }
+
+    private boolean endAt(NodeView node, long lateNanos) {
+        try (NodeConnection connection = nodes.open(node)) {
+            // the connection may have waited for the end of a partition
+            if (clock.nanos() - lateNanos >= 0) {
+                return false;
+            }
+            connection.order(END_MS, "CLUSTER", "FOLLOW", "END");
+            return true;
+        } catch (IOException _) {
+            // it has failed, or will ask another node for the document
+            return false;
+        }
+    }
+
+    /** Ends the plan at this node, unless it has ended. */
+    void end(Phase phase) {
+        FollowPlan plan = following.plan();
+        if (plan == null) {
+            throw FollowedCommand.NO_PLAN;
+        }
+        if (!plan.hasEnded()) {
+            following.agree(plan.in(phase));
         }
     }
 

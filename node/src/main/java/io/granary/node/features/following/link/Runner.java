@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,9 +52,9 @@ public final class Runner implements AutoCloseable {
     /**
      * @param folder for files that this node can lose
      * @param inForce the plan that this node follows now, or null; {@link #planned} tells it a moment later
-     * @param end ends the plan at all nodes, so that clients may write there
+     * @param end ends the plan at all nodes, so that clients may write there; false if this has to be repeated
      */
-    public Runner(LinkServices services, Disk disk, Path folder, Supplier<@Nullable FollowPlan> inForce, Runnable end) {
+    public Runner(LinkServices services, Disk disk, Path folder, Supplier<@Nullable FollowPlan> inForce, BooleanSupplier end) {
         this.services = services;
         this.folder = new Folder(disk, folder);
         takeOver = new TakeOver(services, inForce, end, () -> closed);

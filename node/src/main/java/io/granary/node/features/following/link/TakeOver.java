@@ -64,7 +64,7 @@ final class TakeOver {
 
     private final LinkServices services;
     private final Supplier<@Nullable FollowPlan> inForce;
-    private final Runnable end;
+    private final BooleanSupplier end;
     private final BooleanSupplier closed;
     private final ReentrantLock turn = new ReentrantLock();
     /** The plan whose upstreams accept writes, as far as a take-over is concerned. */
@@ -82,10 +82,10 @@ final class TakeOver {
      * Creates the take-over.
      *
      * @param inForce the plan that this node follows now, or null
-     * @param end lets all nodes accept writes
+     * @param end lets all nodes accept writes; false if this has to be repeated
      * @param closed whether this node stops
      */
-    TakeOver(LinkServices services, Supplier<@Nullable FollowPlan> inForce, Runnable end, BooleanSupplier closed) {
+    TakeOver(LinkServices services, Supplier<@Nullable FollowPlan> inForce, BooleanSupplier end, BooleanSupplier closed) {
         this.services = services;
         this.inForce = inForce;
         this.end = end;
@@ -263,8 +263,9 @@ final class TakeOver {
 
     /** Lets the cluster accept writes. The decision is stored. */
     private void complete(FollowPlan plan) throws IOException {
-        awaitDecision(plan);
-        end.run();
+        do {
+            awaitDecision(plan);
+        } while (!end.getAsBoolean());
     }
 
     /** Waits until every later owner of the slot will know the decision. */
