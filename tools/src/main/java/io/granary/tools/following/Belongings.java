@@ -3,7 +3,6 @@ package io.granary.tools.following;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
-import io.granary.tools.cluster.InfoText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +21,7 @@ public final class Belongings {
         if (!users.isEmpty()) {
             warnings.add("these users are not copied: " + String.join(", ", users) + ". Create those that you need with ACL SETUSER");
         }
-        if (!InfoText.parse(server.text("INFO", "commandstats")).text("cmdstat_evalsha").isEmpty()) {
+        if (server.text("INFO", "commandstats").contains("cmdstat_evalsha")) {
             warnings.add("cached scripts are not copied. Applications that use EVALSHA have to send a script again after NOSCRIPT, "
                     + "as most clients do");
         }

@@ -25,7 +25,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code granary import}: moves or copies the keys of a server outside of the cluster into the cluster, and copies its functions and search indexes. */
+/**
+ * {@code granary import}: moves or copies the keys of a server outside of the cluster into the cluster, and copies its functions and search
+ * indexes.
+ */
 @Command(name = "import",
         description = {
             "Moves the keys of a server into a cluster.",
@@ -93,16 +96,19 @@ final class ImportCommand implements Callable<Integer> {
             if (importing.info().text("cluster_enabled").equals("1")) {
                 throw new IOException(source + " is a node of a cluster; import takes from a server without cluster mode");
             }
+            importing.warnings().forEach(options.screen()::warn);
             List<String> libraries = importing.copyFunctions(options.screen()::warn);
             List<String> indexes = importing.copyIndexes(
-                    searchNames.stream().map(name -> new String(name.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1)).toList(),
+                    searchNames.stream().map(name -> new String(name.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1))
+                    .toList(),
                     options.screen()::warn);
             AtomicLong done = new AtomicLong();
             long all = importing.size();
             long keys;
             try (ProgressLine _ = new ProgressLine(options.screen(),
                     () -> new Work(all == 0 ? 0 : Math.min(1, (double) done.get() / all), new Amount(done.get(), all, "keys")),
-                    "the same command continues" + (copy && !replace ? ", with --replace if clients have changed keys in the cluster since" : ""))) {
+                    "the same command continues"
+                    + (copy && !replace ? ", with --replace if clients have changed keys in the cluster since" : ""))) {
                 keys = importing.run(done::set, options.screen()::warn);
             }
             tell(source, keys, libraries, indexes, importing.refusals().values() + importing.withoutDatabase());

@@ -13,6 +13,7 @@ import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.following.Belongings;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,6 +119,11 @@ public final class Importing implements AutoCloseable {
         return indexes.copied();
     }
 
+    /** What the operator has to do about the users and scripts of the server. */
+    public List<String> warnings() throws IOException {
+        return Belongings.warnings(source.connection(), target.line(target.place(new byte[0], 0)).connection());
+    }
+
     /** How many keys stay at the server because the cluster does not have their databases. */
     public long withoutDatabase() {
         return withoutDatabase;
@@ -134,7 +141,8 @@ public final class Importing implements AutoCloseable {
                 target.line(target.place(new byte[0], index));
             } catch (NoDatabaseException refused) {
                 withoutDatabase += database.getValue();
-                problems.accept(database.getValue() + " keys of database " + index + " stay at the server: the cluster has no such database ("
+                problems.accept(database.getValue() + " keys of database " + index
+                        + " stay at the server: the cluster has no such database ("
                         + refused.getMessage() + "; see cluster-databases and --standalone-server)");
                 continue;
             }
@@ -142,6 +150,10 @@ public final class Importing implements AutoCloseable {
             do {
                 sendPage(source.nextKeys(), index, progress);
             } while (!source.isScanned());
+            UnfinishedKeys unfinished = source.unfinished();
+            if (unfinished != null) {
+                unfinished.clear();
+            }
         }
         return imported;
     }
@@ -221,6 +233,7 @@ public final class Importing implements AutoCloseable {
             moved = false;
             Target.Place place = target.place(keys.getFirst(), database);
             Target.Line line = target.line(place);
+            noteNewKeys(line);
             List<byte[]> sent = new ArrayList<>();
             List<byte[]> gone = new ArrayList<>();
             List<Source.Lifetime> lifetimes = source.watch(keys);
@@ -255,6 +268,14 @@ public final class Importing implements AutoCloseable {
             } else {
                 placed.addAll(arrived);
                 left.addAll(arrived);
+            }
+        }
+
+        private void noteNewKeys(Target.Line line) throws IOException {
+            UnfinishedKeys unfinished = source.unfinished();
+            if (unfinished != null) {
+                List<Frame> found = line.connection().callAll(keys.stream().map(key -> new Object[] {"EXISTS", key}).toList());
+                unfinished.add(IntStream.range(0, keys.size()).filter(i -> found.get(i).text().equals("0")).mapToObj(keys::get).toList());
             }
         }
 
@@ -328,18 +349,21 @@ public final class Importing implements AutoCloseable {
         }
     }
 
-    /** Returns the keys whose values are the same at the server and in the cluster. The others are refused. */
+    /** Returns the keys that the cluster has from an earlier import, with their present values. The others are refused. */
     private List<byte[]> same(List<byte[]> keys, Target.Place place) throws IOException {
+        UnfinishedKeys unfinished = source.unfinished();
         List<byte[]> same = new ArrayList<>();
         for (int from = 0; from < keys.size(); from += REQUESTED) {
             List<byte[]> some = keys.subList(from, Math.min(keys.size(), from + REQUESTED));
             source.payloads().request(some);
             target.payloads(place).request(some);
             for (byte[] key : some) {
-                if (isNextSame(target.payloads(place))) {
-                    same.add(key);
-                } else {
+                if (!isNextSame(target.payloads(place))) {
                     refusals.add(key, "the cluster has another value; --replace overwrites it");
+                } else if (unfinished != null && !unfinished.contains(key)) {
+                    refusals.add(key, "the cluster has an equal value, but a client may have created the key anew; --replace overwrites it");
+                } else {
+                    same.add(key);
                 }
             }
         }

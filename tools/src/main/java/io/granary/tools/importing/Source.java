@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** The server whose keys are imported. For one thread. */
 final class Source implements AutoCloseable {
@@ -26,17 +27,18 @@ final class Source implements AutoCloseable {
     private final Connection connection;
     private final Payloads payloads;
     private final InfoText info;
-    private final boolean keepsKeys;
+    /** Null if the server keeps its keys. */
+    private final @Nullable UnfinishedKeys unfinished;
     private boolean knowsBless = true;
     private boolean knowsLimits = true;
     private String cursor = "0";
 
     /** @param keepsKeys whether the server keeps the keys that were sent */
     Source(Address server, Access access, boolean keepsKeys) throws IOException {
-        this.keepsKeys = keepsKeys;
         connection = Connection.open(server, access);
         payloads = new Payloads(server, access);
         info = InfoText.parse(connection.text("INFO"));
+        unfinished = keepsKeys ? null : new UnfinishedKeys(connection);
     }
 
     /** The connection for other commands. */
@@ -50,6 +52,11 @@ final class Source implements AutoCloseable {
 
     InfoText info() {
         return info;
+    }
+
+    /** Null if the server keeps its keys. */
+    @Nullable UnfinishedKeys unfinished() {
+        return unfinished;
     }
 
     /** The databases that have keys, with the numbers of keys. */
@@ -76,6 +83,7 @@ final class Source implements AutoCloseable {
         cursor = page.getFirst().text();
         List<byte[]> keys = new ArrayList<>();
         page.getLast().items().forEach(key -> keys.add(key.text().getBytes(StandardCharsets.ISO_8859_1)));
+        keys.removeIf(UnfinishedKeys::isTheSet);
         return keys;
     }
 
@@ -94,7 +102,7 @@ final class Source implements AutoCloseable {
     /** Reads the lifetimes of keys. From now on, the server notices if one of the keys changes. */
     List<Lifetime> watch(List<byte[]> keys) throws IOException {
         List<Object[]> commands = new ArrayList<>();
-        if (!keepsKeys) {
+        if (unfinished != null) {
             List<Object> watch = new ArrayList<>(List.of("WATCH"));
             watch.addAll(keys);
             commands.add(watch.toArray());
@@ -143,7 +151,7 @@ final class Source implements AutoCloseable {
 
     /** Deletes keys that have arrived, unless one of those that are watched has changed. Returns whether it has deleted them. */
     boolean remove(List<byte[]> keys) throws IOException {
-        if (keepsKeys) {
+        if (unfinished == null) {
             return true;
         }
         if (keys.isEmpty()) {
@@ -154,7 +162,10 @@ final class Source implements AutoCloseable {
         boolean unlinks = version.matches("\\d{1,4}\\..*") && Integer.parseInt(version.substring(0, version.indexOf('.'))) >= UNLINK_SINCE;
         List<Object> removal = new ArrayList<>(List.of(unlinks ? "UNLINK" : "DEL"));
         removal.addAll(keys);
-        List<Frame> replies = connection.callAll(List.of(new Object[] {"MULTI"}, removal.toArray(), new Object[] {"EXEC"}));
+        List<Object[]> transaction = new ArrayList<>(List.of(new Object[] {"MULTI"}, removal.toArray()));
+        transaction.addAll(unfinished.finishing(keys));
+        transaction.add(new Object[] {"EXEC"});
+        List<Frame> replies = connection.callAll(transaction);
         for (Frame reply : replies) {
             if (reply instanceof ErrorFrame(String message)) {
                 throw new ErrorReply(message);

@@ -10,6 +10,6 @@
  * </pre>
  *
  * <p>If a client has changed one of the keys meanwhile, EXEC does nothing, and the keys are sent again. An interruption leaves some keys on
- * both sides. The next import finds that their values are equal, and goes on.
+ * both sides. The next import finds them among the {@code UnfinishedKeys}, compares their values, and goes on.
  */
 package io.granary.tools.importing;

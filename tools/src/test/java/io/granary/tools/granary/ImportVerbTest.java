@@ -78,9 +78,8 @@ class ImportVerbTest {
         assertThat(source.ask("DBSIZE")).isEqualTo("1");
     }
 
-    /** An interrupted import leaves the last keys on both sides, and one with --copy all of them. */
     @Test
-    void anInterruptedImportContinuesUnlessTheClusterHasAnotherValue() throws IOException {
+    void aRepeatedCopyContinuesUnlessTheClusterHasAnotherValue() throws IOException {
         source.ask("DEL", "queue");
         source.ask("HSET", "hash", "a", "1", "b", "2");
         try (Connection connection = Connection.open(source.address(), TIMEOUT_MS)) {
@@ -94,18 +93,43 @@ class ImportVerbTest {
         assertThat(Run.expecting(0, "import", any, "--from", from, "--copy").out()).contains("103 keys copied");
 
         source.ask("SET", "key:1", "another value");
-        assertThat(Run.expecting(1, "import", any, "--from", from).err())
+        assertThat(Run.expecting(1, "import", any, "--from", from, "--copy").err())
                 .contains("1 key is still only at ", "key 'key:1' was refused: the cluster has another value; --replace overwrites it");
-        assertThat(source.ask("DBSIZE")).isEqualTo("1");
-        assertThat(Run.expecting(0, "import", any, "--from", from, "--replace").out()).contains("1 key moved");
+        assertThat(Run.expecting(0, "import", any, "--from", from, "--replace").out()).contains("103 keys moved");
         assertThat(held()).isEqualTo(STRINGS + 3);
+    }
+
+    /** The server refuses to delete the first batch, so these keys are on both sides. */
+    @Test
+    void anInterruptedMoveContinues() throws IOException {
+        source.ask("DEL", "queue");
+        source.ask("ACL", "SETUSER", "default", "-unlink");
+        Run.expecting(1, "import", any, "--from", source.address().toString());
+        assertThat(held()).isPositive();
+        source.ask("ACL", "SETUSER", "default", "+unlink");
+
+        assertThat(Run.expecting(0, "import", any, "--from", source.address().toString()).out()).contains("100 keys moved");
+
+        assertThat(source.ask("DBSIZE")).isEqualTo("0");
+        assertThat(held()).isEqualTo(STRINGS);
+    }
+
+    @Test
+    void aCounterThatBeganAnewIsNotTakenForTheOneThatHasMoved() throws IOException {
+        source.ask("DEL", "queue");
+        source.ask("INCR", "counter");
+        Run.expecting(0, "import", any, "--from", source.address().toString());
+        source.ask("INCR", "counter");
+
+        assertThat(Run.expecting(1, "import", any, "--from", source.address().toString()).err()).contains("'counter'", "equal value");
+
+        assertThat(source.ask("GET", "counter")).isEqualTo("1");
     }
 
     @Test
     void clientsOfTheServerLoseNoChange() throws Exception {
         source.ask("DEL", "queue");
-        // a counter that begins anew must not reach the value that has moved: equal values pass for one key
-        int first = 1_000_000;
+        int first = 1;
         source.ask("SET", "counter", first);
         AtomicBoolean stop = new AtomicBoolean();
         AtomicInteger sent = new AtomicInteger();
@@ -271,9 +295,12 @@ class ImportVerbTest {
     void definitionsOfSearchIndexesAreCopied() throws IOException {
         try (EmbeddedCluster search = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
                 Connection server = Connection.open(Address.parse(search.node(0).address()), SEARCH_TIMEOUT_MS)) {
-            server.call("FT.CREATE", "books", "PREFIX", "2", "book:", "tale:", "FILTER", "@year>1900", "LANGUAGE", "german", "NOFREQS", "STOPWORDS", "1",
-                    "of", "SCHEMA", "title", "AS", "name", "TEXT", "WEIGHT", "2.5", "NOSTEM", "SORTABLE", "town", "TAG", "SEPARATOR", ";", "year",
-                    "NUMERIC", "SORTABLE", "place", "GEO", "area", "GEOSHAPE", "FLAT", "v", "VECTOR", "HNSW", "8", "TYPE", "FLOAT32", "DIM", "2", "DISTANCE_METRIC", "L2", "M", "20");
+            server.call("FT.CREATE", "books", "PREFIX", "2", "book:", "tale:", "FILTER", "@year>1900", "LANGUAGE", "german", "NOFREQS",
+                    "STOPWORDS", "1",
+                    "of", "SCHEMA", "title", "AS", "name", "TEXT", "WEIGHT", "2.5", "NOSTEM", "SORTABLE", "town", "TAG", "SEPARATOR", ";",
+                    "year",
+                    "NUMERIC", "SORTABLE", "place", "GEO", "area", "GEOSHAPE", "FLAT", "v", "VECTOR", "HNSW", "8", "TYPE", "FLOAT32", "DIM",
+                    "2", "DISTANCE_METRIC", "L2", "M", "20");
             server.call("FT.CREATE", "texts", "ON", "JSON", "SCHEMA", "$.a", "AS", "a", "TAG", "CASESENSITIVE");
             server.call("HSET", "book:1", "title", "Old stones", "year", "1990");
             server.call("FT.ALIASADD", "shelf", "books");
@@ -285,18 +312,21 @@ class ImportVerbTest {
             assertThat(Run.expecting(0, "import", any, "--from", from, "--copy", "--standalone-server", "1").out())
                     .contains("search indexes copied: books texts");
             assertThat(Run.expecting(0, "import", any, "--from", from, "--copy", "--standalone-server", "1").err()).isEmpty();
-            assertThat(Run.expecting(0, "import", any, "--from", from, "--copy", "--standalone-server", "1", "--search-names", "shelf,nothing").err())
+            assertThat(Run.expecting(0, "import", any, "--from", from, "--copy", "--standalone-server", "1", "--search-names",
+                    "shelf,nothing").err())
                     .contains("the server has no alias and no dictionary nothing").doesNotContain("shelf");
 
             try (Connection there = Connection.open(Address.parse(any), SEARCH_TIMEOUT_MS)) {
                 there.useStandaloneServer(0, Access.within(SEARCH_TIMEOUT_MS));
                 for (String index : List.of("books", "texts")) {
                     // the name, the options, the keys and the fields
-                    assertThat(there.call("FT.INFO", index).items().subList(0, 8)).isEqualTo(server.call("FT.INFO", index).items().subList(0, 8));
+                    assertThat(there.call("FT.INFO", index).items().subList(0, 8))
+                            .isEqualTo(server.call("FT.INFO", index).items().subList(0, 8));
                 }
                 assertThat(there.call("FT.SYNDUMP", "shelf")).isEqualTo(server.call("FT.SYNDUMP", "books"));
                 assertThat(there.call("FT.DICTDUMP", "words").items()).extracting(Frame::text).containsExactlyInAnyOrder("Ruve", "one");
-                assertThat(there.call("FT.SEARCH", "books", "stones", "NOCONTENT").items()).extracting(Frame::text).containsExactly("1", "book:1");
+                assertThat(there.call("FT.SEARCH", "books", "stones", "NOCONTENT").items()).extracting(Frame::text)
+                        .containsExactly("1", "book:1");
             }
         }
     }
@@ -312,7 +342,8 @@ class ImportVerbTest {
         }
         Run.expecting(0, "import", any, "--from", source.address().toString());
         int owner = 0;
-        while (ask(owner, "CLUSTER", "NODES").lines().noneMatch(line -> line.contains("myself") && owns(line, Slot.of("key:1".getBytes())))) {
+        while (ask(owner, "CLUSTER", "NODES").lines()
+                .noneMatch(line -> line.contains("myself") && owns(line, Slot.of("key:1".getBytes())))) {
             owner++;
         }
         assertThat(Long.parseLong(ask(owner, "PEXPIRETIME", "key:1"))).isCloseTo(ends, within(500L));
