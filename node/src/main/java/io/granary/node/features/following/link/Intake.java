@@ -191,9 +191,14 @@ final class Intake implements AutoCloseable {
         acknowledge();
         ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
         FreeDisk disk = disk();
+        AckRequests ackRequests = new AckRequests();
         while (!closed) {
             disk.await(upstream.read(piece.clear()));
-            present.log().append(piece.flip());
+            boolean asked = ackRequests.areIn(piece.flip());
+            present.log().append(piece);
+            if (asked) {
+                acknowledge();
+            }
         }
     }
 
@@ -229,6 +234,9 @@ final class Intake implements AutoCloseable {
             present.earlierRunnersEnded(offset);
             lag.told(offset, askedNanos);
         }
+        if (servers.isShuttingDown()) {
+            acknowledge();
+        }
         polling = false;
     }
 
@@ -237,11 +245,19 @@ final class Intake implements AutoCloseable {
         Copy present = copy;
         if (open != null && present != null && greeted) {
             try {
-                open.send(streams ? RequestEncoder.encode("REPLCONF", "ACK", Long.toString(present.log().end())) : NEWLINE);
+                open.send(streams ? RequestEncoder.encode("REPLCONF", "ACK", Long.toString(acknowledged(present))) : NEWLINE);
             } catch (IOException _) {
                 // the thread that reads from the connection learns of it as well
             }
         }
+    }
+
+    /**
+     * FAILOVER without TO chooses the first replica that has acknowledged the whole log, and this node cannot be the next primary. So it
+     * keeps one byte back. WAIT does not notice, because its GETACK comes after the write. Only SHUTDOWN waits for the last byte.
+     */
+    private long acknowledged(Copy present) {
+        return Math.max(0, present.log().end() - (servers.isShuttingDown() ? 0 : 1));
     }
 
     /** Gives up the present copy. The upstream is asked for a new snapshot after some time. */

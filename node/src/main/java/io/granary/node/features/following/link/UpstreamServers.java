@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
+import io.granary.resp.RequestEncoder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -60,6 +61,7 @@ final class UpstreamServers {
     private volatile Server named;
     /** The present primary first. */
     private volatile List<Server> known;
+    private volatile boolean shuttingDown;
     /** When each server was last named by the primary. */
     @GuardedBy("this")
     private final Map<Server, Long> seenNanos = new LinkedHashMap<>();
@@ -133,16 +135,28 @@ final class UpstreamServers {
     /** Asks the present primary for its replicas. Returns the end of its log, or -1 if it does not answer. */
     long poll() {
         Server primary = present();
-        try {
-            Map<String, String> facts = ask(primary, "replication");
+        shuttingDown = false;
+        try (NodeConnection connection = open(primary)) {
+            Map<String, String> facts = facts(connection.order(ANSWER_MS, "INFO"));
             if ("master".equals(facts.get("role"))) {
                 remember(primary, facts);
-                return Long.parseLong(facts.getOrDefault("master_repl_offset", "-1"));
+                shuttingDown = facts.containsKey("shutdown_in_milliseconds");
+                long end = Long.parseLong(facts.getOrDefault("master_repl_offset", "-1"));
+                if (end == 0) {
+                    // the runner cannot keep a byte back from an empty log (see Intake). WAIT adds a GETACK to it
+                    connection.ask(ANSWER_MS, RequestEncoder.encode("WAIT", Integer.toString(Integer.MAX_VALUE), "1"));
+                }
+                return end;
             }
         } catch (IOException _) {
             // the connection that carries the log fails as well
         }
         return -1;
+    }
+
+    /** Whether the last poll has found that the primary waits for its replicas before it ends. */
+    boolean isShuttingDown() {
+        return shuttingDown;
     }
 
     /** How many keys the present primary has in all databases, or -1 if it does not answer. */
@@ -156,10 +170,13 @@ final class UpstreamServers {
     }
 
     private Map<String, String> ask(Server server, String section) throws IOException {
-        try (NodeConnection connection = services.nodes().openServer(
-                server.address(), plan.tls(), new Login(plan.username(), plan.password()))) {
+        try (NodeConnection connection = open(server)) {
             return facts(connection.order(ANSWER_MS, "INFO", section));
         }
+    }
+
+    private NodeConnection open(Server server) throws IOException {
+        return services.nodes().openServer(server.address(), plan.tls(), new Login(plan.username(), plan.password()));
     }
 
     /** The lines {@code name:value} of INFO. */
