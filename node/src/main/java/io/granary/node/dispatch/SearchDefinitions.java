@@ -9,7 +9,7 @@ import java.util.Set;
  * its append-only file. They change no key, so a node that does not have them can leave them out. All other commands of a module may
  * change keys.
  */
-final class SearchDefinitions {
+public final class SearchDefinitions {
 
     private static final int NAME_BYTES_MAX = 20;
     private static final int SHOWN_CHARS_MAX = 128;
@@ -25,14 +25,14 @@ final class SearchDefinitions {
     private SearchDefinitions() {}
 
     /** Whether the request only changes definitions. */
-    static boolean contain(Request request) {
+    public static boolean contain(Request request) {
         String name = name(request);
         return ADDING.contains(name) || REMOVING.contains(name)
                 || DROPPING.contains(name) && request.count() > 2 && request.is(2, WITHOUT_KEYS);
     }
 
     /** The definition that is lost if the request is left out, for the log, or an empty text. */
-    static String lost(Request request) {
+    public static String lost(Request request) {
         String name = name(request);
         return ADDING.contains(name) && request.count() > 1
                 ? name + " " + request.toText(1, SHOWN_CHARS_MAX).replaceAll("[^ -~]", "?") : "";

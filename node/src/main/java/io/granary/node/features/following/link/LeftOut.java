@@ -1,12 +1,14 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.dispatch.SearchDefinitions;
 import io.granary.resp.Request;
 import java.util.List;
 import java.util.Locale;
 
 /**
  * What the operator does not want to copy: {@code type:NAME}, as TYPE prints the name, and {@code command:NAME}. A name that ends with
- * {@code *} stands for all that begin so.
+ * {@code *} stands for all that begin so. Messages and the definitions of search indexes are always left out, because they change no
+ * key. The take-over names the indexes ({@link ShardWrites}).
  */
 final class LeftOut {
 
@@ -23,7 +25,8 @@ final class LeftOut {
     }
 
     private static List<String> names(List<String> entries, String kind) {
-        return entries.stream().filter(entry -> entry.startsWith(kind)).map(entry -> entry.substring(kind.length()).toLowerCase(Locale.ROOT)).toList();
+        return entries.stream().filter(entry -> entry.startsWith(kind))
+                .map(entry -> entry.substring(kind.length()).toLowerCase(Locale.ROOT)).toList();
     }
 
     /** Whether the values of a module's type are left out. */
@@ -31,8 +34,10 @@ final class LeftOut {
         return has(types, name.toLowerCase(Locale.ROOT));
     }
 
+    /** Whether no owner gets a request of the log. */
     boolean hasCommand(Request request) {
-        return !commands.isEmpty() && has(commands, request.toText(0, NAME_CHARS_MAX).toLowerCase(Locale.ROOT));
+        return SearchDefinitions.contain(request) || request.is(0, "PUBLISH") || request.is(0, "SPUBLISH")
+                || !commands.isEmpty() && has(commands, request.toText(0, NAME_CHARS_MAX).toLowerCase(Locale.ROOT));
     }
 
     private static boolean has(List<String> names, String name) {

@@ -13,6 +13,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Group;
+import io.granary.slots.keyspace.StandaloneDatabases;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -21,6 +22,13 @@ import java.util.Set;
 /**
  * Sends the replication log of an upstream to the owners of its keys. A request or transaction whose keys lie in one slot goes there as it
  * is. Others are divided ({@link SlotParts}), or calculated ({@link ManySlots}).
+ *
+ * <pre>
+ * applied       writes; SELECT; MULTI and EXEC; changes of functions
+ * passed over   all that is no write, such as PING, REPLCONF, SCRIPT LOAD and CLUSTER SETSLOT; what is {@link LeftOut}
+ * new copy      of some slots after their removal at a shard; of all slots after SWAPDB and after a script that is sent as such
+ * stop          an unknown command; a change in a standalone server inside the upstream. The status names the way out
+ * </pre>
  */
 final class LogSteps implements AutoCloseable {
 
@@ -30,8 +38,6 @@ final class LogSteps implements AutoCloseable {
     private static final int BUFFER_BYTES_MAX = Integer.MAX_VALUE - 8;
     static final RequestLimits LIMITS = new RequestLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, 64 * 1024, Long.MAX_VALUE, true);
 
-    /** Requests that every server replicates, although they do not change data. */
-    private static final Set<String> NO_CHANGES = Set.of("ping", "replconf", "publish", "spublish", "script|load", "script|flush");
     private static final Set<String> FLUSHES = Set.of("flushall", "flushdb");
 
     private final CommandTable<NodeCall> table;
@@ -167,10 +173,16 @@ final class LogSteps implements AutoCloseable {
             plain = false;
         } else if (command == null || !command.accepts(request.count())) {
             if (!leftOut.hasCommand(request)) {
-                throw new IOException("the source uses the command '" + request.toText(0, SHOWN_CHARS)
-                        + "', which this version does not have with these arguments");
+                String name = request.toText(0, SHOWN_CHARS);
+                throw new IOException("the source uses the command '" + name + "', which this version does not have with these arguments. "
+                        + "To copy everything else, run 'granary following --stop --discard', and then 'granary follow' with --leave-out "
+                        + name);
             }
             plain = false;
+        } else if (command.name().equals(StandaloneDatabases.SELECT)) {
+            // the next changes would go to the wrong database
+            throw new IOException("the source has changed keys of a standalone server inside its cluster, which cannot be followed. "
+                    + "Run 'granary following --stop --discard', and move with 'granary backup' and 'granary restore'");
         } else if (open) {
             if (command.name().equals("EXEC")) {
                 open = false;
@@ -250,7 +262,7 @@ final class LogSteps implements AutoCloseable {
                 throw new CopyFailure("the source sends scripts instead of their changes; from Redis 5 on, "
                         + "CONFIG SET lua-replicate-commands yes changes this there");
             }
-        } else if (NO_CHANGES.contains(command.fullName()) || !command.is(CommandFlag.WRITE) || leftOut.hasCommand(request)) {
+        } else if (!command.is(CommandFlag.WRITE) || leftOut.hasCommand(request)) {
             return;
         } else if (target.slotOf(request, command) >= 0 && !exceedsSlots(command)) {
             parts.add(target.slotOf(request, command), database, buffer, from, decoded - from);

@@ -110,12 +110,14 @@ final class RequestsAhead {
             addKeys(command, 1);
             return !ManySlots.exceedsSlots(request, command);
         }
-        if (command.group() == Group.SCRIPTING || command.is(CommandFlag.WHOLE_KEYSPACE) || leftOut.hasCommand(request)
-                || ManySlots.exceedsSlots(request, command)) {
+        if (command.group() == Group.SCRIPTING || command.is(CommandFlag.WHOLE_KEYSPACE) || ManySlots.exceedsSlots(request, command)) {
             return false;
         }
         if (!command.is(CommandFlag.WRITE)) {
             return true;
+        }
+        if (leftOut.hasCommand(request)) {
+            return false;
         }
         Kind kind = target.slotOf(request, command) >= 0 ? Kind.OWNER : ManyKeys.divides(command) ? Kind.OWNERS : Kind.RUNNER;
         requests.add(new Ahead(from, position, database, kind));

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.embedded.NodePorts;
 import io.granary.node.features.following.SlotMoves;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
@@ -44,13 +45,14 @@ class FollowClusterTest {
     private static final List<Integer> SLOTS = List.of(0, 7, 300, 5000, 12_000);
 
     /**
-     * Slots move to the other primary of the source and back, while clients write. The source copies nothing else again. Then the primary fails
-     * that has these slots.
+     * Slots move to the other primary of the source and back, while clients write. The source copies nothing else again. Then the primary
+     * fails that has these slots.
      */
     @Test
     @Tag("system")
     void onlyTheSlotsThatMoveAreCopiedAgain() throws IOException {
-        try (EmbeddedCluster source = EmbeddedCluster.startWithReplicas(2, 1, SHARED); EmbeddedCluster target = EmbeddedCluster.start(1, SHARED)) {
+        try (EmbeddedCluster source = EmbeddedCluster.startWithReplicas(2, 1, SHARED);
+                EmbeddedCluster target = EmbeddedCluster.start(1, SHARED)) {
             write(source, "before");
             follow(source.node(0).port(), target);
             awaitEqual(source, target);
@@ -67,7 +69,8 @@ class FollowClusterTest {
             assertThat(links(target)).as("neither link has begun a new copy").isEqualTo(links);
 
             EmbeddedNode failed = source.node(1);
-            EmbeddedNode replica = source.nodes().stream().filter(node -> failed.id().equals(node.view().myself().primary())).findFirst().orElseThrow();
+            EmbeddedNode replica = source.nodes().stream().filter(node -> failed.id().equals(node.view().myself().primary())).findFirst()
+                    .orElseThrow();
             try (Writers _ = new Writers(source)) {
                 failed.stop();
                 // two primaries cannot elect another one
@@ -87,13 +90,15 @@ class FollowClusterTest {
     @Test
     @Tag("soak")
     void theNextRunnerGoesOnWhileSlotsMove() throws IOException {
-        try (EmbeddedCluster source = EmbeddedCluster.start(2, SHARED); EmbeddedCluster target = EmbeddedCluster.startWithReplicas(3, 1, SHARED)) {
+        try (EmbeddedCluster source = EmbeddedCluster.start(2, SHARED);
+                EmbeddedCluster target = EmbeddedCluster.startWithReplicas(3, 1, SHARED)) {
             write(source, "before");
             follow(source.node(0).port(), target);
             awaitEqual(source, target);
             try (Writers _ = new Writers(source)) {
                 for (int round = 0; round < ROUNDS; round++) {
-                    EmbeddedNode runner = target.nodes().stream().filter(node -> node.view().isMine(Target.CLUSTER_HOME)).findFirst().orElseThrow();
+                    EmbeddedNode runner = target.nodes().stream().filter(node -> node.view().isMine(Target.CLUSTER_HOME)).findFirst()
+                            .orElseThrow();
                     move(source, round % 2, 1 - round % 2);
                     runner.stop();
                     await().atMost(LONG).until(() -> target.nodes().stream().filter(EmbeddedNode::isRunning)
@@ -120,6 +125,24 @@ class FollowClusterTest {
                 await().atMost(LONG).until(() -> links(target).size() == 2);
             }
             awaitEqual(source, target);
+        }
+    }
+
+    @Test
+    void keysOfAStandaloneServerDoNotBecomeKeysOfTheCluster() throws IOException {
+        int port = NodePorts.next();
+        try (EmbeddedCluster source = EmbeddedCluster.start(1, "--enable-debug-command", "yes", "--standalone-port",
+                Integer.toString(port));
+                EmbeddedCluster target = EmbeddedCluster.start(1, SHARED);
+                Connection server = Connection.to(port); Connection node = Connection.to(target.node(0).port())) {
+            write(source, "before");
+            follow(source.node(0).port(), target);
+            awaitEqual(source, target);
+
+            assertThat(server.ask("SET", "standalone", "value").text()).isEqualTo("OK");
+
+            await().untilAsserted(() -> assertThat(node.ask("CLUSTER", "FOLLOW", "STATUS").text()).contains("of a standalone server"));
+            assertThat(node.ask("EXISTS", "standalone").text()).isEqualTo("0");
         }
     }
 

@@ -97,6 +97,28 @@ class FollowRedisTest {
         }
     }
 
+    /** Renamed commands put the requests of modules into the log. The cluster has FT.ALTER, but not the index. */
+    @Test
+    void definitionsOfIndexesArePassedOverAndAnUnknownCommandNamesTheWayOut() throws IOException {
+        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0", "--rename-command", "SADD", "FT._CREATEIFNX",
+                "--rename-command", "PFADD", "TS.ADD", "--rename-command", "LPUSH", "FT.ALTER"); EmbeddedCluster cluster = start(2)) {
+            follow(cluster, source);
+            awaitReached(source, cluster);
+
+            source.ask("FT._CREATEIFNX", "books", "SCHEMA", "title", "TEXT");
+            source.ask("MULTI");
+            source.ask("FT.ALTER", "{a}films", "SCHEMA", "ADD", "year", "NUMERIC");
+            source.ask("SET", "{a}later", "1");
+            source.ask("EXEC");
+            awaitReached(source, cluster);
+            assertThat(digests(cluster, "0")).containsOnlyKeys("{a}later");
+            assertThat(status(cluster)).contains("\"newCopies\":0");
+
+            source.ask("TS.ADD", "cpu", "1", "2");
+            await().untilAsserted(() -> assertThat(status(cluster)).contains("--leave-out TS.ADD"));
+        }
+    }
+
     @Test
     @Tag("soak")
     void databasesThatWereSwappedAreCopiedAgain() throws IOException {
