@@ -33,8 +33,9 @@ import picocli.CommandLine.Parameters;
         description = {
             "Moves the keys of a server into a cluster.",
             "The server must run without cluster mode. Its keys go to the same databases of the cluster, or of a standalone server inside "
-                    + "the cluster. The server deletes the keys that have arrived, unless you use --copy. Its functions and the definitions of "
-                    + "its search indexes are copied, with their synonyms. The same command continues an interrupted import."})
+                    + "the cluster. The server deletes the keys that have arrived, unless you use --copy. Its functions and the "
+                    + "definitions of its search indexes are copied, with their synonyms. The same command continues an "
+                    + "interrupted import."})
 final class ImportCommand implements Callable<Integer> {
 
     private static final int PATIENCE_MS = 5000;

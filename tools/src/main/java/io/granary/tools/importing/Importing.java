@@ -361,7 +361,7 @@ public final class Importing implements AutoCloseable {
                 if (!isNextSame(target.payloads(place))) {
                     refusals.add(key, "the cluster has another value; --replace overwrites it");
                 } else if (unfinished != null && !unfinished.contains(key)) {
-                    refusals.add(key, "the cluster has an equal value, but a client may have created the key anew; --replace overwrites it");
+                    refusals.add(key, "the cluster has an equal value, but the key may be a new one; --replace overwrites it");
                 } else {
                     same.add(key);
                 }

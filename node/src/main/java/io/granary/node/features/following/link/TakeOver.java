@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The runner may also fail during step 5, when only some nodes accept writes. So the decision stays until all nodes know that the
  * cluster has taken over ({@code MarkerUpkeep}). A replica that had no connection in step 4 does not have it, so the next runner also asks
- * the other nodes.
+ * the other nodes. For the same reason, the runner ends the plan at another node first ({@code PlanChanges}).
  *
  * <p>If step 3 has gaps ({@link ShardWrites}), only the operator can keep clients from writing there, and has to say so.
  */
