@@ -150,6 +150,7 @@ final class CopySteps {
     private void send(Place from, Owners owners) throws IOException, CopyFailure, InterruptedException {
         Place place = from;
         if (place.stage() == Stage.CLEAR) {
+            dropMovedSlots();
             for (int slot : progress.slots().toArray()) {
                 owners.of(slot).clear(slot, progress.copyNumber(slot));
             }
@@ -157,15 +158,14 @@ final class CopySteps {
             confirm(place, owners);
         }
         if (place.stage() == Stage.SNAPSHOT) {
-            try (SnapshotSteps steps = new SnapshotSteps(place, target, slots, leftOut, functions, owners, progress, copy::isClosed)) {
+            try (SnapshotSteps steps = new SnapshotSteps(
+                    place, target, slots, leftOut, functions, owners, progress, this::dropMovedSlots, copy::isClosed)) {
                 snapshot = steps;
                 place = steps.run(Objects.requireNonNull(copy.snapshot()));
             }
             confirm(place, owners);
         }
-        if (moved != null) {
-            moved.drop(progress);
-        }
+        dropMovedSlots();
         for (Map.Entry<Integer, Long> step : progress.lastSteps(services.view().get()).entrySet()) {
             owners.require(step.getKey(), progress.copyNumber(step.getKey()), step.getValue());
         }
@@ -189,6 +189,13 @@ final class CopySteps {
                     news.await(IDLE_MS);
                 }
             }
+        }
+    }
+
+    /** Another link copies these slots. Otherwise their owners would refuse them one by one, and each refusal repeats the snapshot. */
+    private void dropMovedSlots() {
+        if (moved != null) {
+            moved.drop(progress);
         }
     }
 

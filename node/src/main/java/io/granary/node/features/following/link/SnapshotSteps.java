@@ -31,6 +31,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     private final ClusterFunctions functions;
     private final Owners owners;
     private final Progress progress;
+    private final Runnable beforeBatch;
     private final BooleanSupplier closed;
     private final long offset;
     private final SnapshotBatch batch = new SnapshotBatch();
@@ -45,16 +46,18 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     /**
      * @param from the place from which the copy continues
      * @param slots those that the copy had at its beginning
+     * @param beforeBatch may take slots away from the link
      */
     SnapshotSteps(
             Place from, Target target, SlotSet slots, LeftOut leftOut, ClusterFunctions functions, Owners owners, Progress progress,
-            BooleanSupplier closed) {
+            Runnable beforeBatch, BooleanSupplier closed) {
         this.target = target;
         this.slots = slots;
         this.leftOut = leftOut;
         this.functions = functions;
         this.owners = owners;
         this.progress = progress;
+        this.beforeBatch = beforeBatch;
         this.closed = closed;
         offset = from.offset();
         done = from.batches();
@@ -133,6 +136,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
         }
         batches++;
         if (batches > done) {
+            beforeBatch.run();
             batch.send(database, batches, owners, progress);
             progress.at(new Place(Place.Stage.SNAPSHOT, batches, 0, offset), owners, false);
         } else {

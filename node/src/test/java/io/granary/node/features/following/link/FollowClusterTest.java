@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
@@ -235,6 +236,57 @@ class FollowClusterTest {
             write(source, "behind");
             awaitEqual(source, target);
         }
+    }
+
+    /** The process that writes the snapshot stands still meanwhile. Each new reading of the snapshot would connect to the owner again. */
+    @Test
+    @Tag("system")
+    void slotsThatMoveDuringTheFirstCopyDoNotRepeatIt() throws IOException, InterruptedException {
+        try (RedisServer one = RedisServer.start(CLUSTERED); RedisServer other = RedisServer.start(CLUSTERED);
+                EmbeddedCluster target = EmbeddedCluster.start(1, SHARED); Connection node = Connection.to(target.node(0).port())) {
+            List<RedisServer> source = form(one, other);
+            write(source, "before");
+            List<String> keys = one.ask("KEYS", "*").items().stream().map(Frame::text).toList();
+            one.ask("CONFIG", "SET", "rdb-key-save-delay", "20000");
+            follow(one.port(), target);
+            long server = Long.parseLong(fact(one.connection(), "process_id"));
+            ProcessHandle writer = await().until(
+                    () -> ProcessHandle.of(server).orElseThrow().children().findFirst(), Optional::isPresent).orElseThrow();
+            signal("STOP", writer);
+            try {
+                keys.forEach(key -> moveSlotOf(key, one, other));
+                await().atMost(LONG).until(() -> digests(target).size() == KEYS);
+            } finally {
+                signal("CONT", writer);
+            }
+            long before = Long.parseLong(fact(node, "total_connections_received"));
+
+            await().atMost(LONG).until(() -> !node.ask("CLUSTER", "FOLLOW", "STATUS").text().contains("copying"));
+
+            assertThat(Long.parseLong(fact(node, "total_connections_received")) - before).isLessThan(keys.size() / 10);
+            awaitEqual(source, target);
+        }
+    }
+
+    private static String fact(Connection server, String name) {
+        return UpstreamServers.facts(server.ask("INFO").text()).get(name);
+    }
+
+    private static void signal(String name, ProcessHandle process) throws IOException, InterruptedException {
+        assertThat(new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).start().waitFor()).isZero();
+    }
+
+    /** Moves the slot with all its keys, unless it has moved already. */
+    private static void moveSlotOf(String key, RedisServer from, RedisServer to) {
+        String slot = from.ask("CLUSTER", "KEYSLOT", key).text();
+        String id = to.ask("CLUSTER", "MYID").text();
+        to.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", from.ask("CLUSTER", "MYID").text());
+        from.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", id);
+        for (Frame each : from.ask("CLUSTER", "GETKEYSINSLOT", slot, Integer.toString(KEYS)).items()) {
+            from.ask("MIGRATE", "127.0.0.1", Integer.toString(to.port()), each.text(), "0", "30000");
+        }
+        to.ask("CLUSTER", "SETSLOT", slot, "NODE", id);
+        from.ask("CLUSTER", "SETSLOT", slot, "NODE", id);
     }
 
     /** Makes a cluster in which each server has half of the slots. */
