@@ -104,7 +104,7 @@ class FollowTest {
         }
     }
 
-    /** Its replica lacks the decision, and its lease is still valid for a moment. */
+    /** Its lease is still valid for a moment. Its replica lacks the decision, and the results of some commands over several slots. */
     @Test
     void aLeaderThatIsCutOffInTheLastStepDoesNotTakeOverAlone() throws IOException {
         try (Move move = move(0, true, 1000, 4 * PACE_NANOS)) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Reads and writes how far a slot has followed the upstream: the reserved key {@code __granary:following:{tag}} with the number of the copy
  * and the position of the last step. It lies in the first database of the target, beside the data. For one thread.
  */
-final class Marker {
+public final class Marker {
 
     /** The slot is being emptied for the copy. */
     static final long CLEARING = StepRefusal.Gap.NOT_CLEARED;
@@ -59,6 +59,12 @@ final class Marker {
             copyNumber = Long.parseLong(words, 0, space, 10);
             position = Long.parseLong(words, space + 1, words.length(), 10);
         }
+    }
+
+    /** Whether the value of a marker says that its slot has a step of a copy, or a later one. */
+    public static boolean includes(String value, long copyNumber, long position) {
+        String copy = copyNumber + " ";
+        return value.startsWith(copy) && Long.parseLong(value.substring(copy.length())) >= position;
     }
 
     /**

@@ -15,7 +15,7 @@ public final class ReservedNames {
     }
 
     /** The {@link Marker} of a slot. */
-    static byte[] marker(int slot) {
+    public static byte[] marker(int slot) {
         return name("", slot);
     }
 

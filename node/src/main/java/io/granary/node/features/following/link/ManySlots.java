@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.features.following.Marker;
 import io.granary.node.features.following.link.RequestsAhead.Ahead;
 import io.granary.node.features.following.link.RequestsAhead.Key;
 import io.granary.node.features.following.link.RequestsAhead.Kind;
@@ -17,6 +18,7 @@ import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Steps 1 to 4 take some round trips, so they are done for many commands at once.
  *
  * <p>WHY A REPETITION IS RIGHT. The keys are read before any later change, because no later step is sent before step 4 has ended. If a
- * command comes again after a failure, its keys may already have changed. So the runner takes the stored result instead.
+ * command comes again after a failure, its keys may already have changed. So the runner takes the stored result instead. The result is lost
+ * if its slot has failed over to a replica that had no connection. Then the markers show that the keys are too new, and a new copy begins.
  */
 final class ManySlots implements AutoCloseable {
 
@@ -103,7 +106,7 @@ final class ManySlots implements AutoCloseable {
      * @param from where the command begins in the log
      * @param position that of its step
      */
-    boolean run(Log log, int from, int database, long position, long nowMs) throws IOException {
+    boolean run(Log log, int from, int database, long position, long nowMs) throws IOException, CopyFailure {
         boolean waits = !ready.containsKey(position);
         if (waits) {
             if (!results.has(position)) {
@@ -121,7 +124,7 @@ final class ManySlots implements AutoCloseable {
     }
 
     /** Calculates and stores the results of as many commands as possible. */
-    private void calculate(Log log, int from, int database, long nowMs) throws IOException {
+    private void calculate(Log log, int from, int database, long nowMs) throws IOException, CopyFailure {
         ahead.read(log, from, database);
         owners.awaitApplied();
         Scratch place = scratch == null ? newScratch.get() : scratch;
@@ -160,25 +163,38 @@ final class ManySlots implements AutoCloseable {
         owners.awaitAll();
     }
 
-    private void fetch(Set<Key> keys, Scratch place) throws IOException {
+    private void fetch(Set<Key> keys, Scratch place) throws IOException, CopyFailure {
         List<Key> all = List.copyOf(keys);
         for (int i = 0; i < all.size(); i += KEYS_AT_ONCE) {
             fetch(all.subList(i, Math.min(all.size(), i + KEYS_AT_ONCE)), place);
         }
     }
 
-    private void fetch(List<Key> keys, Scratch place) throws IOException {
+    private void fetch(List<Key> keys, Scratch place) throws IOException, CopyFailure {
         for (Key key : keys) {
             int slot = Slot.of(key.name().array());
             owners.reading(slot).askForKey(slot, key.database(), key.name().array());
+            owners.reading(slot).askForMarker(slot);
         }
+        long position = ahead.requests().getFirst().position();
+        boolean tooNew = false;
         for (Key key : keys) {
-            Reading owner = owners.reading(Slot.of(key.name().array()));
+            int slot = Slot.of(key.name().array());
+            Reading owner = owners.reading(slot);
             boolean exists = owner.string(value);
             long expiryMs = owner.number();
             if (exists) {
                 place.put(key.database(), key.name().array(), value, expiryMs);
             }
+            tooNew |= owner.string(value)
+                    && Marker.includes(new String(value.toArray(), StandardCharsets.US_ASCII), progress.copyNumber(slot), position);
+        }
+        if (tooNew) {
+            results.find(owners.reading(home));
+            if (results.has(position)) {
+                throw new IOException("another runner has stored the result of a command over several slots meanwhile");
+            }
+            throw new CopyFailure("the result of a command over several slots was lost in a failover");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.features.following.ReservedNames;
 import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
 import io.granary.node.network.ByteConnection;
@@ -23,6 +24,7 @@ final class Reading implements AutoCloseable {
     private static final int PIECE_BYTES = 64 * 1024;
     private static final byte[] DUMP = bytes("DUMP");
     private static final byte[] EXPIRY = bytes("PEXPIRETIME");
+    private static final byte[] GET = bytes("GET");
     private static final byte[] FIELD = bytes("HGET");
     private static final byte[] FIELDS = bytes("HKEYS");
 
@@ -51,6 +53,11 @@ final class Reading implements AutoCloseable {
     /** Asks for a key. The answers are a {@link #string} as DUMP gives it, and its expiry as a {@link #number}. */
     void askForKey(int slot, int database, byte[] key) throws IOException {
         ask(slot, database, new byte[][] {DUMP, key}, new byte[][] {EXPIRY, key});
+    }
+
+    /** Asks for the marker of a slot. The answer is a {@link #string}. */
+    void askForMarker(int slot) throws IOException {
+        ask(slot, 0, new byte[][] {GET, ReservedNames.marker(slot)});
     }
 
     /** Asks for a field of a hash. The answer is a {@link #string}. */
