@@ -39,6 +39,7 @@ class FollowTest {
     }
 
     @Test
+    @Tag("soak")
     void tenDatabasesMoveIntoAStandaloneServerWithoutALostWrite() throws IOException {
         try (Move move = move(1, false, 5000, PACE_NANOS)) {
             move.follow();
@@ -88,6 +89,7 @@ class FollowTest {
     }
 
     @Test
+    @Tag("soak")
     @Tag("seeded")
     void aTakeOverIsCompletedOrUndoneIfTheNodeThatLeadsItFails() throws IOException {
         try (Move move = move(0, true, 1000, 4 * PACE_NANOS)) {

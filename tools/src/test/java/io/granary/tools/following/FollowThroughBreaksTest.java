@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The source can no longer continue its replication log where the cluster is. So the cluster copies it again, under writes. */
-@Tag("system")
+@Tag("soak")
 class FollowThroughBreaksTest {
 
     private static final int WAIT_MS_MAX = 1000;

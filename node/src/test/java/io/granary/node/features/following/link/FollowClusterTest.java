@@ -240,7 +240,7 @@ class FollowClusterTest {
 
     /** The process that writes the snapshot stands still meanwhile. Each new reading of the snapshot would connect to the owner again. */
     @Test
-    @Tag("system")
+    @Tag("soak")
     void slotsThatMoveDuringTheFirstCopyDoNotRepeatIt() throws IOException, InterruptedException {
         try (RedisServer one = RedisServer.start(CLUSTERED); RedisServer other = RedisServer.start(CLUSTERED);
                 EmbeddedCluster target = EmbeddedCluster.start(1, SHARED); Connection node = Connection.to(target.node(0).port())) {
