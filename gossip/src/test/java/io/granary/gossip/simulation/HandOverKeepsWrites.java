@@ -119,7 +119,7 @@ final class HandOverKeepsWrites implements Invariant {
             if (has.contains(write.id)) {
                 continue;
             }
-            if (last != null && !died && (write.onAll || handedOver) && isHeld(slot, write, node, last.node)) {
+            if (last != null && !died && (write.onAll || handedOver) && isHeld(slot, write, node, last)) {
                 Invariant.violated(
                         "%s serves slot %d in epoch %d without the write %x, acknowledged%s before; %s served it in epoch %d",
                         node, slot.number, epoch, write.id, write.onAll ? " on all" : "", last.node, last.epoch);
@@ -130,12 +130,15 @@ final class HandOverKeepsWrites implements Invariant {
         slot.services.addLast(new Service(node, node.incarnation(), shard, epoch, has, excused));
     }
 
-    private boolean isHeld(Slot slot, Acknowledged write, SimulatedNode node, SimulatedNode before) {
+    private boolean isHeld(Slot slot, Acknowledged write, SimulatedNode node, Service last) {
         if (durable) {
             return true;
         }
+        SimulatedNode before = last.node;
+        // A primary that has restarted with a part of its data steps down for a node with more, even if that has another history.
+        boolean stepsDown = before.incarnation() != last.incarnation && before.replication().offset() < node.replication().offset();
         for (SimulatedNode holder : simulation.nodes()) {
-            boolean inStep = holder == before || holder.replication().follows(before) || holder.replication().follows(node);
+            boolean inStep = holder == before ? !stepsDown : holder.replication().follows(before) || holder.replication().follows(node);
             if (holder.isAlive() && inStep && SlotWrites.of(holder, slot.number).contains(write.id)) {
                 return true;
             }

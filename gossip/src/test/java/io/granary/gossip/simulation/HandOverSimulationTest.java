@@ -25,7 +25,7 @@ final class HandOverSimulationTest {
     static LongStream seeds() {
         return Seeds.firstAnd(
                 SEEDS_OF_A_BUILD, 98, 128, 139, 144, 167, 212, 269, 276, 292, 397, 542, 554, 564, 702, 766, 802, 982, 1177,
-                1235, 1238, 1348, 1356, 1461, 1724, 1874, 1957, 2003, 2278, 2413);
+                1235, 1238, 1348, 1356, 1461, 1724, 1874, 1957, 2003, 2278, 2413, 261226111512L);
     }
 
     @ParameterizedTest(name = "seed {0}")
