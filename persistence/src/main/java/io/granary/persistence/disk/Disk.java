@@ -7,8 +7,12 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The operations of a disk, and their guarantees. Content is only durable after a sync. The name of a file is only durable
@@ -85,6 +89,25 @@ public interface Disk {
 
     /** Creates a directory if it does not exist. Its parent must exist. */
     void createDirectory(Path directory) throws IOException;
+
+    /** The names in a directory; none if this is no directory. A disk that keeps no real files has to override this. */
+    default List<String> list(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.map(file -> String.valueOf(file.getFileName())).toList();
+        }
+    }
+
+    /** How much of a file system this process may still use, and its size. */
+    record Space(long usableBytes, long totalBytes) {}
+
+    /** The space for the files of a directory. A disk that keeps no real files has to override this. */
+    default Space space(Path directory) throws IOException {
+        FileStore store = Files.getFileStore(directory);
+        return new Space(store.getUsableSpace(), store.getTotalSpace());
+    }
 
     /**
      * Locks a file against all other processes, and all other nodes in this process. Creates the file if necessary. Returns

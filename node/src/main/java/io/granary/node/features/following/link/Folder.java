@@ -2,13 +2,11 @@ package io.granary.node.features.following.link;
 
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 
-/** A folder with what this node has received. All contents and all changes pass through the disk of the node. */
+/** A folder with what this node has received. */
 record Folder(Disk disk, Path path) {
 
     Path file(String name) {
@@ -31,12 +29,7 @@ record Folder(Disk disk, Path path) {
 
     /** The names of its files and folders; none if this is no folder. */
     List<String> names() throws IOException {
-        if (!Files.isDirectory(path)) {
-            return List.of();
-        }
-        try (Stream<Path> files = Files.list(path)) {
-            return files.map(file -> String.valueOf(file.getFileName())).toList();
-        }
+        return disk.list(path);
     }
 
     /** Deletes the folder with all that it contains. */

@@ -1,8 +1,7 @@
 package io.granary.node.features.following.link;
 
+import io.granary.persistence.disk.Disk;
 import java.io.IOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -16,14 +15,14 @@ final class FreeDisk {
     private static final int FREE_PARTS = 20;
     private static final long PAUSE_MS = 200;
 
-    private final FileStore disk;
+    private final Folder folder;
     private final BooleanSupplier closed;
     private final Consumer<@Nullable String> problem;
     private long left = CHECK_BYTES;
 
     /** @param problem gets the reason of a wait, and null when it has ended */
-    FreeDisk(Folder folder, BooleanSupplier closed, Consumer<@Nullable String> problem) throws IOException {
-        disk = Files.getFileStore(folder.path());
+    FreeDisk(Folder folder, BooleanSupplier closed, Consumer<@Nullable String> problem) {
+        this.folder = folder;
         this.closed = closed;
         this.problem = problem;
     }
@@ -53,6 +52,7 @@ final class FreeDisk {
     }
 
     private boolean isNearlyFull() throws IOException {
-        return disk.getUsableSpace() < Math.min(FREE_BYTES_MAX, disk.getTotalSpace() / FREE_PARTS);
+        Disk.Space space = folder.disk().space(folder.path());
+        return space.usableBytes() < Math.min(FREE_BYTES_MAX, space.totalBytes() / FREE_PARTS);
     }
 }

@@ -202,7 +202,7 @@ final class Intake implements AutoCloseable {
         }
     }
 
-    private FreeDisk disk() throws IOException {
+    private FreeDisk disk() {
         return new FreeDisk(folder, () -> closed, reason -> problem = reason);
     }
 
