@@ -4,6 +4,7 @@ import io.granary.slots.command.Effects;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.Arrays;
+import java.util.function.Consumer;
 
 /**
  * Sends the changes of each unit to the replication log, and to the slot migrations that follow some slots. Each receiver gets
@@ -15,6 +16,7 @@ import java.util.Arrays;
 public final class Propagation implements UnitLog {
 
     private final UnitLog history;
+    private final Consumer<Effects> toFollowers = this::passOn;
     private boolean active;
     private boolean silent;
     private SlotFollower[] followers = {};
@@ -25,7 +27,7 @@ public final class Propagation implements UnitLog {
         /** Whether this follower wants the changes of a slot. The lock of the slot is held. */
         boolean follows(int slot);
 
-        /** Receives a unit, like {@link UnitLog#append}. It must neither wait nor do I/O. */
+        /** Receives changes of one slot, like {@link UnitLog#append}. It must neither wait nor do I/O. */
         void append(Effects unit);
     }
 
@@ -44,13 +46,20 @@ public final class Propagation implements UnitLog {
     @Override
     public long append(Effects unit) {
         long offset = history.active() ? history.append(unit) : 0;
-        int slot = unit.slot();
-        for (SlotFollower each : followers) {
-            if (slot != Effects.NO_SLOT && each.follows(slot)) {
-                each.append(unit);
-            }
+        if (followers.length > 0) {
+            // The target serves no client before it has all changes, so it may apply the parts one by one.
+            unit.forEachPart(toFollowers);
         }
         return offset;
+    }
+
+    private void passOn(Effects part) {
+        int slot = part.slot();
+        for (SlotFollower each : followers) {
+            if (slot != Effects.NO_SLOT && each.follows(slot)) {
+                each.append(part);
+            }
+        }
     }
 
     /** A unit that a slot migration follows is appended alone. */

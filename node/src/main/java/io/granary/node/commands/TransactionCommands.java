@@ -138,6 +138,7 @@ public final class TransactionCommands {
                 call.reply().nullArray();
             }
         } finally {
+            transaction.unlockKept();
             keyspace.unlock(stripes);
             if (!runsLater) {
                 call.watches().endTransaction(caller);

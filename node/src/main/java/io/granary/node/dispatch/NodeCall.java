@@ -321,6 +321,13 @@ public class NodeCall extends SlotCall {
     @Override
     public void endUnit() {
         if (!effects().isEmpty() && !inTransaction()) {
+            endUnitNow();
+        }
+    }
+
+    @Override
+    public void endUnitNow() {
+        if (!effects().isEmpty()) {
             if (kept == null || !kept.gather(effects())) {
                 long offset = log.append(effects());
                 caller.profile().lastWriteOffset(offset);

@@ -137,7 +137,11 @@ final class ScriptCalls {
     void end() {
         try {
             script.endUnit();
-            if (!script.inTransaction()) {
+            if (script.inTransaction()) {
+                // EXEC appends the changes
+                taken.forEach(caller.transaction()::keepLocked);
+                taken.clear();
+            } else {
                 taken.forEach(execution::serveWaiting);
             }
         } finally {

@@ -6,8 +6,10 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.keyspace.Watcher;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -19,6 +21,7 @@ public final class Transaction {
 
     private final CommandQueue queue = new CommandQueue();
     private final Map<Name, WatchedKey> watched = new LinkedHashMap<>();
+    private final List<StripeLock> kept = new ArrayList<>();
     private int database;
     private boolean open;
     private boolean broken;
@@ -89,6 +92,18 @@ public final class Transaction {
 
     public void running(boolean now) {
         running = now;
+    }
+
+    /** Takes over a lock that a script of the transaction has taken for a key that it has not declared. */
+    public void keepLocked(StripeLock lock) {
+        kept.add(lock);
+    }
+
+    /** Releases these locks. The changes of the transaction are in the log. */
+    public void unlockKept() {
+        while (!kept.isEmpty()) {
+            kept.removeLast().unlock();
+        }
     }
 
     public CommandQueue queue() {

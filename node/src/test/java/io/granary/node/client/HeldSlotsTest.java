@@ -23,6 +23,22 @@ class HeldSlotsTest {
     private Propagation propagation;
     private final LoopFixture loop = new LoopFixture(List.of(), LoopFixture::ownerOfAll, this::propagation);
     private final Peer client = loop.connect();
+    private final StringBuilder heard = new StringBuilder();
+    private final Propagation.SlotFollower follower = new Propagation.SlotFollower() {
+        @Override
+        public boolean follows(int slot) {
+            return moving.contains(slot);
+        }
+
+        @Override
+        public void append(Effects unit) {
+            if (!loop.keyspace.lock(unit.slot()).heldByCurrentThread()) {
+                heard.append("without the lock:\r\n");
+            }
+            unit.write(0, (source, from, length) -> heard.append(new String(
+                    source.asSlice(from, length).toArray(ValueLayout.JAVA_BYTE), StandardCharsets.ISO_8859_1)));
+        }
+    };
 
     private Propagation propagation(Keyspace keyspace) {
         propagation = new Propagation(new UnreadLog());
@@ -71,25 +87,64 @@ class HeldSlotsTest {
         assertThat(client.received()).isEqualTo("+OK\r\n");
     }
 
-    @Test
-    void whoFollowsSlotsHearsOfTheirChangesAlone() {
-        StringBuilder heard = new StringBuilder();
-        Propagation.SlotFollower follower = new Propagation.SlotFollower() {
-            @Override
-            public boolean follows(int slot) {
-                return moving.contains(slot);
-            }
-
-            @Override
-            public void append(Effects unit) {
-                unit.write(0, (source, from, length) -> heard.append(new String(
-                        source.asSlice(from, length).toArray(ValueLayout.JAVA_BYTE), StandardCharsets.ISO_8859_1)));
-            }
-        };
-        assertThat(propagation.active()).isFalse();
+    private void follow() {
         loop.keyspace.lockAll();
         propagation.follow(follower);
         loop.keyspace.unlockAll();
+    }
+
+    private static String script(String calls) {
+        return "EVAL \"#!lua flags=allow-cross-slot-keys\\n" + calls + "\" 0\r\n";
+    }
+
+    private void expire(String key) {
+        client.send("SET " + key + " 1 PX 1\r\n");
+        long expiredMs = System.currentTimeMillis() + 2;
+        while (System.currentTimeMillis() <= expiredMs) {
+            Thread.onSpinWait();
+        }
+    }
+
+    @Test
+    void aMoveGetsItsPartsOfAScriptWithSeveralSlots() {
+        follow();
+        client.send(script("for i = 1, 3 do redis.call('set', '{moving}a', i) redis.call('set', '{other}a', i) end"));
+        client.send(script("redis.call('set', '{other}a', 4) redis.call('incr', '{moving}a') redis.call('incr', '{moving}b')"));
+        client.send(script("redis.call('set', '{moving}c', 5) redis.call('del', '{other}missing')"));
+        client.send(script("redis.call('set', '{other}a', 6) redis.call('del', '{moving}missing')"));
+        assertThat(words(heard)).isEqualTo(
+                "set {moving}a 1 set {moving}a 2 set {moving}a 3 MULTI incr {moving}a incr {moving}b EXEC set {moving}c 5");
+    }
+
+    @Test
+    void aMoveGetsTheWritesOfATransactionThatRemovesExpiredKeysOfOtherSlots() {
+        String value = "v".repeat(20_000);
+        expire("{other}a");
+        follow();
+        client.send("MULTI\r\nSET {moving}a " + value + "\r\nSCAN 0 COUNT 100000\r\nSET {moving}b w" + value + "\r\nEXEC\r\n");
+        assertThat(words(heard)).isEqualTo("SET {moving}a " + value + " SET {moving}b w" + value);
+    }
+
+    @Test
+    void aTransactionHoldsTheLocksOfItsScriptsUntilItsChangesAreInTheLog() {
+        follow();
+        client.send("MULTI\r\n" + script("redis.call('set', '{moving}a', 1)") + "EXEC\r\n");
+        assertThat(words(heard)).isEqualTo("set {moving}a 1");
+        assertThat(loop.keyspace.lock(moving.next(0)).heldByCurrentThread()).isFalse();
+    }
+
+    @Test
+    void aScriptWithoutLocksLogsAnExpiryAtOnce() {
+        expire("{moving}a");
+        follow();
+        client.send(script("redis.call('scan', 0, 'count', 100000)"));
+        assertThat(words(heard)).isEqualTo("DEL {moving}a");
+    }
+
+    @Test
+    void whoFollowsSlotsHearsOfTheirChangesAlone() {
+        assertThat(propagation.active()).isFalse();
+        follow();
         assertThat(propagation.active()).isTrue();
         client.send("SET {other}a 1\r\nSET {moving}a 1\r\nMULTI\r\nINCR {moving}a\r\n"
                 + "DEL {moving}b\r\nAPPEND {moving}a x\r\nEXEC\r\nGET {moving}a\r\nPEXPIRE {moving}a 0\r\n");

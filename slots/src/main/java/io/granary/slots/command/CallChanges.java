@@ -255,4 +255,9 @@ public abstract class CallChanges extends CallArguments {
     public void endUnit() {
         effects.clear();
     }
+
+    /** As {@link #endUnit}, also inside a script or transaction. For a change whose lock is released before these end. */
+    public void endUnitNow() {
+        endUnit();
+    }
 }

@@ -13,6 +13,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,6 +85,11 @@ public final class Effects implements AutoCloseable {
     private int count;
     private int slot = NO_SLOT;
     private boolean severalSlots;
+    /** The number of requests for which a slot was set. */
+    private int assigned;
+    /** The slots of the first {@link #earlier} requests. All later ones have {@link #slot}. */
+    private int[] earlierSlots = new int[4];
+    private int earlier;
 
     // Arguments that were not copied. Each of them belongs before a position of the text.
     private MemorySegment[] sources = new MemorySegment[4];
@@ -107,16 +113,35 @@ public final class Effects implements AutoCloseable {
         return count == 0;
     }
 
-    /** The slot of all keys of the unit, or {@link #NO_SLOT}. Has no meaning without cluster mode. */
+    /** The slot that was set last, or {@link #NO_SLOT}. Has no meaning without cluster mode. */
     public int slot() {
         return slot;
     }
 
-    /** Sets the slot of the unit's keys. Only a script can change keys of several slots: then the last one counts. */
-    public Effects slot(int ofAllKeys) {
-        severalSlots |= slot != NO_SLOT && slot != ofAllKeys;
-        slot = ofAllKeys;
+    /**
+     * Sets the slot of the requests that were begun since the last call. A unit has several slots if its script uses them, or if SCAN in
+     * a transaction removes expired keys.
+     */
+    public Effects slot(int ofKeys) {
+        if (slot != NO_SLOT && slot != ofKeys) {
+            leaveSlot();
+        }
+        slot = ofKeys;
+        assigned = count;
         return this;
+    }
+
+    private void leaveSlot() {
+        severalSlots = true;
+        if (assigned > earlierSlots.length) {
+            earlierSlots = Arrays.copyOf(earlierSlots, 2 * assigned);
+        }
+        Arrays.fill(earlierSlots, earlier, assigned, slot);
+        earlier = assigned;
+    }
+
+    private int slotOf(int request) {
+        return request < earlier ? earlierSlots[request] : slot;
     }
 
     /** Notes that a command of the unit may have changed any slot. */
@@ -353,6 +378,8 @@ public final class Effects implements AutoCloseable {
         count = 0;
         slot = NO_SLOT;
         severalSlots = false;
+        assigned = 0;
+        earlier = 0;
         end = 0;
         Arrays.fill(sources, 0, pieces, null);
         if (pieces > KEPT_PIECES) {
@@ -372,6 +399,7 @@ public final class Effects implements AutoCloseable {
             arena.close();
             arena = null;
             text = MemorySegment.NULL;
+            earlierSlots = new int[4];
         }
     }
 
@@ -383,6 +411,37 @@ public final class Effects implements AutoCloseable {
     }
 
     // ---- writing the unit ----
+
+    /**
+     * Passes on the unit in parts, in their order. A part has consecutive requests of one slot. It shares the memory of this unit, so it is
+     * valid only during the call, and nothing may be added to it.
+     */
+    public void forEachPart(Consumer<Effects> taker) {
+        if (earlier == 0) {
+            taker.accept(this);
+            return;
+        }
+        seal();
+        Effects part = new Effects();
+        int piece = 0;
+        long at = 0;
+        for (int i = 0; i < count; i++) {
+            long from = at - part.end;
+            part.begun = part.end;
+            at += HEAD_BYTES + text.get(LONG, at + Integer.BYTES);
+            for (; piece < pieces && positions[piece] < at; piece++) {
+                part.end = positions[piece] - from;
+                part.refer(sources[piece], offsets[piece], lengths[piece]);
+            }
+            part.end = at - from;
+            part.count++;
+            if (i + 1 == count || slotOf(i + 1) != slotOf(i)) {
+                part.text = text.asSlice(from, part.end);
+                taker.accept(part.slot(slotOf(i)));
+                part.clear();
+            }
+        }
+    }
 
     private boolean wrapped() {
         return count > 1;

@@ -147,6 +147,7 @@ final class KeyFilter implements StoreVisitor {
         boolean removed = false;
         for (Expired each : expired) {
             StripeLock lock = call.keyspace().lock(each.store.slot());
+            boolean staysLocked = lock.heldByCurrentThread();
             lock.lock();
             try {
                 MemorySegment bytes = call.scratch(each.key.length);
@@ -154,7 +155,12 @@ final class KeyFilter implements StoreVisitor {
                 long record = each.store.find(bytes, 0, each.key.length, each.hash);
                 if (record != SlotStore.NONE && call.hasExpired(each.store, record)) {
                     removed |= call.expireNow(each.store, record, each.hash);
-                    call.endUnit();
+                    if (staysLocked) {
+                        call.endUnit();
+                    } else {
+                        // another client may set the key again before a script ends, and the log must have the removal first
+                        call.endUnitNow();
+                    }
                 }
             } finally {
                 lock.unlock();
