@@ -73,8 +73,8 @@ class LinearizableReadsTest {
         await().atMost(TIMEOUT).until(() -> cluster.primaryOf(KEY) != old
                 && ask(cluster.primaryOf(KEY), "SET", KEY, "new").equals("OK"));
 
-        assertThat(ask(old, "GET", KEY)).startsWith("TRYAGAIN");
-        assertThat(ask(old, "KEYS", "*")).startsWith("TRYAGAIN");
+        assertThat(ask(old, "GET", KEY)).startsWith("CLUSTERDOWN");
+        assertThat(ask(old, "KEYS", "*")).startsWith("CLUSTERDOWN");
         assertThat(ask(cluster.primaryOf(KEY), "GET", KEY)).isEqualTo("new");
     }
 

@@ -20,6 +20,8 @@ public final class ReplyBatch {
     private boolean effects;
     /** Whether the replies may have to wait: until they are confirmed, or because they show changes that are not in the file. */
     private boolean waits;
+    /** Whether the lease was valid when the batch began. */
+    private boolean leased;
     /** The term of the lease in which the requests ran. */
     private int term;
     /** The end of the last change in the replication log that the requests have made or read; 0 for none. */
@@ -35,6 +37,11 @@ public final class ReplyBatch {
     public void begin(int leaseTerm) {
         term = leaseTerm;
         clear();
+    }
+
+    /** Notes whether the lease was valid after the requests had arrived. It may have ended when their replies are withheld. */
+    public void arrivedWithLease(boolean valid) {
+        leased = valid;
     }
 
     /** Begins a batch for one command, while the client's other replies are in another buffer of the same event loop. */
@@ -57,6 +64,7 @@ public final class ReplyBatch {
         confirms = false;
         effects = false;
         waits = false;
+        leased = false;
         loggedTo = 0;
     }
 
@@ -125,7 +133,7 @@ public final class ReplyBatch {
 
     /** Whether the lease was valid after the requests had arrived. Writes do not run otherwise. */
     boolean hadLease() {
-        return writes || confirms && gate.holdsLease(term);
+        return writes || confirms && (leased || gate.holdsLease(term));
     }
 
     /** Whether the requests have certainly changed nothing. */

@@ -19,7 +19,7 @@ import java.util.List;
  */
 public final class WriteLease {
 
-    /** The error for a write that has not run, after a wait for the lease has timed out. */
+    /** The error for a request that has not run, after a wait for the lease has timed out. */
     public static final CommandException REFUSAL = new CommandException("CLUSTERDOWN The cluster is down");
 
     /** A term that never was: its replies are refused. */
@@ -143,7 +143,16 @@ public final class WriteLease {
 
     /** Lets the client wait for {@link Suspension#leaseChanged}; false if the lease holds again. */
     public boolean suspends(ClientSession session) {
-        if (!suspend(session)) {
+        return suspends(session, false);
+    }
+
+    /** As {@link #suspends(ClientSession)}, for a read that has not run. Also false if this node no longer {@link #leads}. */
+    public boolean suspendsRead(ClientSession session) {
+        return suspends(session, true);
+    }
+
+    private boolean suspends(ClientSession session, boolean read) {
+        if (!suspend(session, read)) {
             return false;
         }
         if (resting) {
@@ -152,9 +161,9 @@ public final class WriteLease {
         return true;
     }
 
-    private synchronized boolean suspend(ClientSession session) {
+    private synchronized boolean suspend(ClientSession session, boolean read) {
         long now = clock.nanos();
-        if (holds(now)) {
+        if (holds(now) || read && !leads) {
             return false;
         }
         if (waiting.isEmpty()) {

@@ -173,12 +173,13 @@ final class Admission {
         if (services.condition().delays().suspends(session, (flags & WRITES) != 0)) {
             return Verdict.Wait.FOR_RESUME;
         }
-        if (needsLease(flags, services.condition().replica()) && !services.lease().holds(services.clock().nanos())) {
+        boolean writes = needsLease(flags, services.condition().replica());
+        if ((writes || readsWithLease(flags)) && !services.lease().holds(services.clock().nanos())) {
             if (services.lease().abandoned()) {
                 if (!needsNoLease(command.flagBits())) {
                     return new Verdict.Refuse(WriteLease.REFUSAL, true);
                 }
-            } else if (services.lease().suspends(session)) {
+            } else if (writes ? services.lease().suspends(session) : services.lease().suspendsRead(session)) {
                 return Verdict.Wait.FOR_RESUME;
             }
         }
@@ -241,6 +242,14 @@ final class Admission {
     static boolean needsLease(long flags, boolean replica) {
         return (flags & CommandFlag.WRITE.bit()) != 0
                 || !replica && (flags & (CommandFlag.MAY_REPLICATE.bit() | CommandFlag.PUBSUB.bit())) == CommandFlag.MAY_REPLICATE.bit();
+    }
+
+    /**
+     * Whether a command with these flags is a linearizable read at a primary. It waits for the lease before it runs, as a write does. So it
+     * can still be redirected if this node hands over meanwhile.
+     */
+    boolean readsWithLease(long flags) {
+        return (flags & CommandFlag.READONLY.bit()) != 0 && services.condition().linearizable() && services.lease().leads();
     }
 
     /** Refuses unknown commands and wrong numbers of arguments. */

@@ -16,9 +16,9 @@ import java.util.concurrent.locks.LockSupport;
  * Lets a reply wait for the changes that it shows, as the reply to a write waits for its own change. With {@code cluster-write-quorum} this
  * applies to writes, which read before they change anything. With {@code cluster-linearizable-reads} it applies to reads at a primary, too.
  *
- * <p>THE RULE. A request runs at once. After that, this class notes where the last change of its slot ends in the replication log, or the
- * last change of all if the request may have read other slots. The {@link ReplyGate} sends the reply when the log is safe up to there, and
- * the lease is valid after that, in the term in which the request began.
+ * <p>THE RULE. A request waits only for the lease before it runs. After it has run, this class notes where the last change of its slot ends
+ * in the replication log, or the last change of all if the request may have read other slots. The {@link ReplyGate} sends the reply when
+ * the log is safe up to there, and the lease is valid after that, in the term in which the request began.
  *
  * <p>NO FAILOVER TAKES THE REPLY BACK. A change is in the log before its slot is unlocked, so the offset covers all that the request has
  * seen, also an expiry or an eviction. Enough replicas had this part before the lease ended, so every replica that is elected has it. A

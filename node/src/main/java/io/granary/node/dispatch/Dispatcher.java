@@ -276,6 +276,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         execution.begin(session);
         answers.begin(lease.term());
         leased = lease.holds(time.lapNanos());
+        answers.arrivedWithLease(leased);
         begunNanos = time.lapNanos();
         session.profile().active(time.nowMs());
         reply.resp3(session.resp3());
@@ -396,12 +397,18 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         return ran;
     }
 
+    /** The first test is the only one for a read that is not linearizable. */
+    private boolean awaitsLease(long flags) {
+        return (flags & condition.barredFlags()) != 0
+                && (Admission.needsLease(flags, condition.replica()) || admission.readsWithLease(flags));
+    }
+
     private boolean runOne(ClientSession session, int i) {
         Unit unit = batch.unit(i);
         Request request = unit.request();
         Command<NodeCall> command = unit.command();
         boolean inTheWay = !session.plain() || !condition.quiet()
-                || !leased && (command == null || Admission.needsLease(command.flagBits(), condition.replica()));
+                || !leased && (command == null || awaitsLease(command.flagBits()));
         if (inTheWay || command == null || !command.accepts(request.count()) || (command.flagBits() & session.guarded()) != 0
                 || !command.hasBody() || permissions.deny(session, command, request)) {
             execution.kept().release();

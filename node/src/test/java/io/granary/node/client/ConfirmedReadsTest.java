@@ -28,8 +28,15 @@ class ConfirmedReadsTest {
     private final ReplicationLog log = new ReplicationLog(
             () -> UnpooledByteBufAllocator.DEFAULT, () -> 1 << 20, ReplicationIds.of("a".repeat(40)), true);
     private final ClusterView view = LoopFixture.ownerOfAll();
-    private final LoopFixture loop = new LoopFixture(List.of(), () -> view, _ -> log);
+    private Runnable whileRunning = () -> { };
+    private final LoopFixture loop = new LoopFixture(List.of(), this::view, _ -> log);
     private final Peer client = loop.connect();
+
+    /** A command asks for the view when it has the lock of its slot. */
+    private ClusterView view() {
+        whileRunning.run();
+        return view;
+    }
 
     @BeforeEach
     void lead() {
@@ -228,7 +235,7 @@ class ConfirmedReadsTest {
 
     @Test
     void readsOfAReplacedPrimaryGetAnErrorThatClientsRepeat() {
-        endLease();
+        writeUnconfirmed("SET a 1");
         assertThat(client.send("GET a\r\nPING\r\nMULTI\r\nGET a\r\nEXEC\r\n")).isEmpty();
         loop.lease.lost();
         assertThat(client.received()).isEqualTo(TRYAGAIN.repeat(5));
@@ -238,15 +245,40 @@ class ConfirmedReadsTest {
     @Test
     void aPlannedFailoverConfirmsOnlyReadsThatHadTheLease() {
         Peer late = loop.connect();
+        assertThat(late.send("XREAD BLOCK 0 STREAMS b $\r\n")).isEmpty();
         writeUnconfirmed("SET a 1");
         assertThat(client.send("GET a\r\n")).isEmpty();
         endLease();
-        assertThat(late.send("GET a\r\n")).isEmpty();
+        Objects.requireNonNull(late.session().suspension().blocked()).timeOut();
+        assertThat(late.received()).isEmpty();
 
         loop.lease.handedOver();
         loop.lease.settled(true);
         assertThat(client.received()).isEqualTo(ONE);
         assertThat(late.received()).isEqualTo(TRYAGAIN);
+    }
+
+    @Test
+    void aReadWithoutTheLeaseRunsAfterAPlannedFailover() {
+        write("SET a 1");
+        endLease();
+        assertThat(client.send("GET a\r\n")).isEmpty();
+
+        loop.lease.handedOver();
+        loop.condition.replica(true);
+        loop.lease.settled(true);
+        assertThat(client.received()).as("this view redirects no client").isEqualTo(ONE);
+    }
+
+    @Test
+    void aPlannedFailoverConfirmsAReadDuringWhichTheLeaseHasEnded() {
+        write("SET a 1");
+        whileRunning = this::endLease;
+        assertThat(client.send("GET a\r\n")).isEmpty();
+
+        loop.lease.handedOver();
+        loop.lease.settled(true);
+        assertThat(client.received()).isEqualTo(ONE);
     }
 
     @Test
