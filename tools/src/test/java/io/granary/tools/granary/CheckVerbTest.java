@@ -31,7 +31,7 @@ class CheckVerbTest extends EmbeddedStories {
         assertThat(Run.fields(facts)).containsExactly(
                 "ok", "service", "slots", "currentEpoch", "problems", "warnings", "nodes", "moves");
         assertThat(facts.get("problems")).isEmpty();
-        assertThat(Run.fields(facts.get("nodes").get(0))).containsExactly("address", "state", "id", "role", "version",
+        assertThat(Run.fields(facts.get("nodes").get(0))).containsExactly("address", "state", "id", "role", "version", "build",
                 "configEpoch", "slots", "slotCount", "open", "keys", "usedMemoryBytes", "uptimeSeconds", "pid");
         assertThat(Run.expecting(0, "fix", any).out()).contains("nothing is wrong with the slots");
         assertThat(Run.expecting(3, "check", any, "--replicas", "1").out()).contains("has 0 replicas, not 1");
