@@ -254,8 +254,13 @@ public final class Election {
     /** When this replica may ask. If a sibling is ahead, the turn of the shard is that sibling's, however long the shard has waited for it. */
     private long turnMs(Candidacy own) {
         long siblingsMs = rank.delayMs();
-        long sinceMs = Math.max(own.begunMs + siblingsMs, turns.lastAskedMs() + Math.min(siblingsMs, ElectionRank.RANK_MS));
-        return sinceMs + turns.delayMs(own.primary);
+        long afterOtherShardMs = Math.min(siblingsMs, Math.max(1, rank.rank()) * ElectionRank.RANK_MS);
+        long turnMs = Math.max(own.begunMs + siblingsMs, turns.lastAskedMs() + afterOtherShardMs) + turns.delayMs(own.primary);
+        if (siblingsMs == 0 && rank.hasForeignRival()) {
+            // That sibling waits for no turn, and would win with less data while this replica waits for a whole round.
+            return Math.min(turnMs, own.begunMs + turns.delayFromSmallestMs(own.primary) + ElectionRank.RANK_MS / 2);
+        }
+        return turnMs;
     }
 
     /**

@@ -59,6 +59,11 @@ final class ElectionRank {
         return isSibling(node) && (!node.isFailing() || isFromBefore());
     }
 
+    /** Whether a redis-server or Valkey node may stand, too. */
+    boolean hasForeignRival() {
+        return state.nodes().stream().anyMatch(node -> isRival(node) && node.newest == null);
+    }
+
     private boolean isSibling(Node node) {
         return node != state.myself && node.primary == state.myself.primary && !node.is(NodeFlag.NOFAILOVER);
     }

@@ -54,7 +54,15 @@ final class ShardTurns {
 
     /** How long the shard of this primary waits for the shards between the last one that has asked and itself. */
     long delayMs(Node primary) {
-        NodeId start = lastMs > primary.failedMs - ROUND_OVER_MS ? last : null;
+        return delayMs(lastMs > primary.failedMs - ROUND_OVER_MS ? last : null, primary);
+    }
+
+    /** How long the shard of this primary waits for the shards with smaller IDs, whichever shard has asked last. */
+    long delayFromSmallestMs(Node primary) {
+        return delayMs(null, primary);
+    }
+
+    private long delayMs(@Nullable NodeId start, Node primary) {
         Set<Node> before = new HashSet<>();
         for (Node replica : state.nodes()) {
             Node other = replica.primary;

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The host of an overloaded or stopped process still accepts connections. Each one that is given up remains in its queue, and is work that
  * the process has to do before it can answer. So until the peer answers, each new connection is kept twice as long as the one before.
+ * If the peer connects meanwhile, it runs again, and the older connection may be broken. It is then replaced early, but never twice in a
+ * row: two overloaded nodes would otherwise answer each connection of the other with a new one.
  */
 public final class Links {
 
@@ -55,14 +57,26 @@ public final class Links {
         }
     }
 
+    /**
+     * How long the link to a node is kept without an answer.
+     *
+     * @param timeouts the number of node timeouts
+     * @param replacedEarly whether the link before it was closed before its time
+     */
+    private record Unanswered(int timeouts, boolean replacedEarly) {
+
+        static final Unanswered FIRST = new Unanswered(1, false);
+
+        Unanswered next(boolean early) {
+            return new Unanswered(Math.min(2 * timeouts, UNANSWERED_TIMEOUTS_MOST), early);
+        }
+    }
+
     private final ClusterState state;
     private final Messages messages;
     private final Map<Long, Link> links = new HashMap<>();
     private final Map<Node, Retry> retries = new WeakHashMap<>();
-
-    /** For how many node timeouts the link to a node is kept without an answer, if that is more than one. */
-    private final Map<Node, Integer> unansweredTimeouts = new WeakHashMap<>();
-
+    private final Map<Node, Unanswered> unanswered = new WeakHashMap<>();
     private final Set<Link> strangers = new LinkedHashSet<>();
     private long lastNumber;
     private long lastOrder;
@@ -214,7 +228,7 @@ public final class Links {
 
     /** A node has answered a ping on this node's link to it. */
     public void answered(Node node) {
-        unansweredTimeouts.remove(node);
+        unanswered.remove(node);
     }
 
     /**
@@ -224,11 +238,13 @@ public final class Links {
     void replace(Link link) {
         Node node = link.peer();
         long timeoutMs = state.settings.nodeTimeoutMs();
-        int timeouts = unansweredTimeouts.getOrDefault(node, 1);
+        Unanswered kept = unanswered.getOrDefault(node, Unanswered.FIRST);
+        boolean expired = state.nowMs - link.createdMs > kept.timeouts * timeoutMs;
+        boolean peerIsBack = node.inbound != null && node.inbound.order > link.order;
         if (!link.up) {
             close(link);
-        } else if (state.nowMs - link.createdMs > timeouts * timeoutMs) {
-            unansweredTimeouts.put(node, Math.min(2 * timeouts, UNANSWERED_TIMEOUTS_MOST));
+        } else if (expired || peerIsBack && !kept.replacedEarly) {
+            unanswered.put(node, kept.next(!expired));
             close(link);
         } else if (state.nowMs - node.askedMs > timeoutMs) {
             messages.inquire(link, false);

@@ -117,6 +117,63 @@ final class OwnElectionTest {
     }
 
     @Test
+    void afterTheRequestOfAnotherShardItWaitsForEachBetterSibling() {
+        Peer best = replicaOf(primary, 'e');
+        Peer rival = replicaOf(second, 'f');
+        best.offset = 102;
+        sibling.offset = 101;
+        List<Peer> living = List.of(second, third, sibling, best, rival);
+        living.forEach(Peer::ping);
+        primaryFails();
+        passAnswered(2 * ElectionRank.FOREIGN_RANK_MS - 100, living);
+        asksInTheNextEpoch(rival);
+        passAnswered(2 * ElectionRank.RANK_MS - 100, living);
+        assertTrue(requests().isEmpty());
+        passAnswered(100, living);
+        assertFalse(requests().isEmpty());
+    }
+
+    @Test
+    void theBestReplicaDoesNotWaitForItsTurnUntilASiblingOfRedisAsks() {
+        replicaOf(third, 'e');
+        Peer rival = replicaOf(second, 'f');
+        second.send(second.link, new BusMessage.Fail(second.header(), third.id));
+        asksInTheNextEpoch(rival);
+        primaryFails();
+        sibling.pong();
+        // each request gives the turn to the third shard again
+        for (long waitedMs = 0; waitedMs < ElectionRank.RANK_MS / 2; waitedMs += ShardTurns.TURN_MS / 2) {
+            assertTrue(requests().isEmpty());
+            asksInTheNextEpoch(rival);
+            subject.nowMs += ShardTurns.TURN_MS / 2;
+        }
+        sibling.ping();
+        assertFalse(requests().isEmpty());
+    }
+
+    private Peer replicaOf(Peer itsPrimary, char digit) {
+        Peer replica = new Peer(subject, digit);
+        replica.primary = itsPrimary.id;
+        replica.slots = itsPrimary.slots;
+        replica.configEpoch = itsPrimary.configEpoch;
+        replica.currentEpoch = itsPrimary.currentEpoch;
+        replica.ping();
+        return replica;
+    }
+
+    private static void asksInTheNextEpoch(Peer candidate) {
+        candidate.currentEpoch++;
+        candidate.send(candidate.link, new BusMessage.FailoverAuthRequest(candidate.header()));
+    }
+
+    private void passAnswered(long ms, List<Peer> peers) {
+        for (long passed = 0; passed < ms; passed += 100) {
+            peers.forEach(Peer::pong);
+            subject.pass(100);
+        }
+    }
+
+    @Test
     void aSiblingThatCatchesUpMeanwhileGoesFirst() {
         sibling.offset = 101;
         primaryFails();

@@ -3,6 +3,7 @@ package io.granary.gossip.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.Input;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.Output;
 import io.granary.gossip.machine.Peer;
@@ -10,7 +11,7 @@ import io.granary.gossip.machine.Peer.Subject;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A process that catches up finds several connections of one peer, and reads them in any order. */
+/** Which connections a node keeps when it or its peer has stalled. */
 final class LinksOfPeersTest {
 
     @Test
@@ -25,5 +26,47 @@ final class LinksOfPeersTest {
         assertThat(subject.outputs).filteredOn(Output.Close.class::isInstance).containsExactly(new Output.Close(abandoned));
         peer.ping();
         assertThat(subject.sent(BusMessage.Heartbeat.class)).hasSize(1);
+    }
+
+    @Test
+    void anUnansweredLinkIsReplacedWhenTheStalledPeerConnects() {
+        Subject subject = Subject.fresh();
+        Peer peer = new Peer(subject, 'a');
+        unansweredConnections(subject, 18_000);
+        assertThat(unansweredConnections(subject, 2000)).isZero();
+        peer.reconnect();
+        peer.ping();
+        assertThat(unansweredConnections(subject, 300)).isOne();
+    }
+
+    @Test
+    void anOverloadedPeerThatConnectsAgainAndAgainGetsFewConnections() {
+        Subject subject = Subject.fresh();
+        Peer peer = new Peer(subject, 'a');
+        unansweredConnections(subject, 20_000);
+        int connections = 0;
+        for (int second = 0; second < 30; second++) {
+            peer.reconnect();
+            peer.ping();
+            connections += unansweredConnections(subject, 1000);
+        }
+        // two in 17 node timeouts
+        assertThat(connections).isLessThanOrEqualTo(4);
+    }
+
+    /** Lets time pass while the peer's host accepts connections. Returns their number. */
+    private static int unansweredConnections(Subject subject, long ms) {
+        int connections = 0;
+        for (long passed = 0; passed < ms; passed += 100) {
+            subject.outputs.clear();
+            subject.pass(100);
+            for (Output output : List.copyOf(subject.outputs)) {
+                if (output instanceof Output.Connect connect) {
+                    subject.give(new Input.LinkUp(connect.link(), "10.0.0.5"));
+                    connections++;
+                }
+            }
+        }
+        return connections;
     }
 }

@@ -135,8 +135,9 @@ final class HandOverKeepsWrites implements Invariant {
             return true;
         }
         SimulatedNode before = last.node;
-        // A primary that has restarted with a part of its data steps down for a node with more, even if that has another history.
-        boolean stepsDown = before.incarnation() != last.incarnation && before.replication().offset() < node.replication().offset();
+        // A primary that has restarted with a part of its data steps down for a node of its shard with more, even of another history.
+        boolean stepsDown = before.incarnation() != last.incarnation && last.shard.equals(node.view().myself().shard())
+                && before.replication().offset() < node.replication().offset();
         for (SimulatedNode holder : simulation.nodes()) {
             boolean inStep = holder == before ? !stepsDown : holder.replication().follows(before) || holder.replication().follows(node);
             if (holder.isAlive() && inStep && SlotWrites.of(holder, slot.number).contains(write.id)) {
