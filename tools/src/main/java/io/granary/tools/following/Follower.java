@@ -170,9 +170,13 @@ public final class Follower implements AutoCloseable {
         try (Links links = new Links(longTimeout)) {
             return JSON.readTree(links.call(nodes.getFirst(), request).text());
         } catch (ErrorReply refusal) {
+            // a node of 0.1 does not know STOPPED, and takes over without it
+            if (writersStopped && "ERR syntax error".equals(refusal.getMessage())) {
+                return takeOver(false, longTimeout);
+            }
             throw refusal;
         } catch (IOException failure) {
-            if (Deadline.inSeconds(FAILOVER_SECONDS).await(() -> !state().isActive())) {
+            if (Deadline.inSeconds(FAILOVER_SECONDS).await(() -> !state().isActive()) && state().phase().equals("ended")) {
                 return MissingNode.getInstance();
             }
             throw failure;

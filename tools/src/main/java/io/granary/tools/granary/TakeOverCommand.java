@@ -56,8 +56,7 @@ final class TakeOverCommand implements Callable<Integer> {
             try {
                 tell(state.source(), follower.takeOver(writersStopped, options.patientAccess()));
             } catch (ErrorReply failure) {
-                throw new ClusterUnhealthy("the cluster has not taken over, and still follows " + state.source() + ": "
-                        + failure.getMessage());
+                throw new ClusterUnhealthy("the cluster has not taken over from " + state.source() + ": " + failure.getMessage());
             }
             return ExitCode.OK;
         }
@@ -87,7 +86,8 @@ final class TakeOverCommand implements Callable<Integer> {
 
     private void tell(String source, JsonNode result) {
         Screen screen = options.screen();
-        boolean refusesWrites = result.path("sourceRefusesWrites").asBoolean(true);
+        boolean refusesWrites = result.path("sourceRefusesWrites").asBoolean(!writersStopped);
+        boolean olderNode = !result.isMissingNode() && !result.has("gaps");
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("ok", true);
         facts.put("source", source);
@@ -96,7 +96,7 @@ final class TakeOverCommand implements Callable<Integer> {
         screen.say(screen.good("The cluster has taken over from " + source) + (result.isMissingNode() ? ""
                 : String.format(Locale.ROOT, ": writes waited %.2f s", result.path("waitedMs").asLong() / 1000.0)));
         screen.say("Give your applications the address of the cluster now."
-                + (refusesWrites ? " The old server refuses writes, and keeps its data." : ""));
+                + (refusesWrites && !olderNode ? " The old server refuses writes, and keeps its data." : ""));
         for (JsonNode each : result.path("commandsToGoBack")) {
             screen.say("  to let " + each.path("source").asText() + " accept writes again: " + each.path("command").asText()
                     + (each.path("saved").asBoolean() ? ", then CONFIG REWRITE" : ""));
@@ -106,6 +106,10 @@ final class TakeOverCommand implements Callable<Integer> {
         findings.gaps().forEach(gap -> screen.warn("granary: " + gap));
         if (!refusesWrites) {
             screen.warn("granary: the old server may accept writes, and the cluster does not get them. Shut it down soon.");
+        }
+        if (olderNode) {
+            screen.warn("granary: a node of an older release has led the take-over. It has not proven that the old server refuses writes, "
+                    + "has not saved the refusal, and has left the old replicas and clients as they are. Shut the old servers down soon.");
         } else if (result.isMissingNode()) {
             screen.warn("granary: the node that led the take-over has failed. Run CLIENT KILL TYPE normal, CLIENT KILL TYPE pubsub and "
                     + "CONFIG REWRITE at the old servers, so that no client stays there.");

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.tools.client.ErrorReply;
+import io.granary.tools.cluster.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,6 +25,8 @@ class FollowTest {
     private static final int WAIT_MS_MAX = 1000;
     private static final long PACE_NANOS = 5_000_000;
     private static final int HOME_OF_LINK = 0;
+    /** How long a manual failover is valid. */
+    private static final int FAILOVER_SECONDS = 5;
     private static final int ROUNDS = 5;
 
     private final long seed = Long.getLong("granary.seed", 1);
@@ -127,7 +131,13 @@ class FollowTest {
 
             move.takeOverAndKill(0);
             await().atMost(Move.PATIENCE).until(cutOff::isDone);
-            NewCluster.ask(replica, "CLUSTER", "FAILOVER", "FORCE");
+            // a node that has just become a primary refuses the command
+            await().atMost(Move.PATIENCE).ignoreExceptionsInstanceOf(ErrorReply.class).until(() -> {
+                if (!replica.view().myself().isPrimary()) {
+                    NewCluster.ask(replica, "CLUSTER", "FAILOVER", "FORCE");
+                }
+                return Deadline.inSeconds(FAILOVER_SECONDS).await(() -> replica.view().myself().isPrimary());
+            });
             await().atMost(Move.PATIENCE).until(() -> !move.oldServerRefusesWrites());
 
             assertThat(NewCluster.ask(leader, "CLUSTER", "FOLLOW", "STATUS", "HERE")).doesNotContain("\"ended\"");

@@ -5,14 +5,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.Patience;
+import io.granary.node.embedded.NodePorts;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
+import io.granary.tools.trial.Program;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -21,6 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** After a take-over, the old side accepts no write and keeps no client. If that is not sure, there is no take-over. */
 @Tag("system")
@@ -28,6 +33,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class TakeOverTest {
 
     private static final String SCRIPT = "return redis.call('RPUSH', KEYS[1], 'job')";
+    /** The reply that proves the refusal. It is the last message before the decision. */
+    private static final String PROOF = "-NOREPLICAS";
 
     @TempDir
     private Path folder;
@@ -127,6 +134,111 @@ class TakeOverTest {
             replica.ask("REPLICAOF", "NO", "ONE");
             assertThat(replica.ask("SET", "key", "value")).isEqualTo("OK");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CLUSTER FOLLOW STOP", "CLUSTER FOLLOW STOP DISCARD"})
+    void aStopUndoesATakeOverThatIsUnderWay(String stop) throws IOException {
+        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+            TrialNode server = old.start();
+            try (Line line = new Line(server.address()); Connection client = Connection.open(server.address(), OldSide.TIMEOUT_MS)) {
+                Run.expecting(0, "follow", line.address().toString(), old.node());
+                line.before(PROOF, unchecked(() -> old.askCluster((Object[]) stop.split(" "))));
+
+                assertThat(Run.of("take-over", old.node()).err()).contains("has not taken over", "has stopped the following");
+
+                assertThat(client.text("SET", "key", "value")).isEqualTo("OK");
+            }
+        }
+    }
+
+    @Test
+    void theReplicasAcceptWritesAgainIfTheOldPrimaryDiesDuringTheTakeOver() throws IOException {
+        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+            TrialNode primary = old.start();
+            TrialNode replica = old.startReplicaOf(primary);
+            try (Line line = new Line(primary.address())) {
+                Run.expecting(0, "follow", line.address().toString(), old.node());
+                line.before(PROOF, primary::kill);
+
+                assertThat(Run.of("take-over", old.node()).err()).contains("has not taken over");
+
+                replica.ask("REPLICAOF", "NO", "ONE");
+                assertThat(replica.ask("SET", "key", "value")).isEqualTo("OK");
+            }
+        }
+    }
+
+    @Test
+    void aReplicaThatHasJustLeftIsAWarning() throws IOException {
+        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+            TrialNode primary = old.start();
+            TrialNode replica = old.startReplicaOf(primary);
+            old.follow(primary);
+            replica.kill();
+            await().until(() -> !primary.ask("INFO", "replication").contains("port=" + replica.address().port() + ","));
+
+            assertThat(Run.expecting(0, "take-over", old.node()).err()).contains(replica.address() + " is not connected");
+        }
+    }
+
+    @Test
+    void withoutTheReplyOfTheLeaderStoppedWritersProveNoRefusal() throws IOException {
+        try (OldSide old = new OldSide(OldServer.REDIS_7, folder); Line line = new Line(old.start().address())) {
+            Run.expecting(0, "follow", line.address().toString(), old.node());
+            line.before(PROOF, unchecked(() -> old.askCluster("CLIENT", "KILL", "TYPE", "normal")));
+
+            Run run = Run.expecting(0, "take-over", old.node(), "--writers-stopped");
+
+            assertThat(run.out()).doesNotContain("refuses writes");
+            assertThat(run.err()).contains("may accept writes", "CLIENT KILL");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "10"})
+    void aCheckDoesNotLiftARefusalThatBeginsMeanwhile(String lagSeconds) throws IOException {
+        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+            TrialNode server = old.start("--min-replicas-max-lag", lagSeconds);
+            try (Line line = new Line(server.address())) {
+                line.before("\r\nSET\r\n",
+                        unchecked(() -> server.ask("CONFIG", "SET", "min-replicas-to-write", 1_000_000, "min-replicas-max-lag", 10)));
+
+                assertThat(old.askCluster("CLUSTER", "FOLLOW", "CHECK", Address.LOOPBACK, line.address().port())).contains("\"gaps\":[]");
+
+                requireRefusal(server);
+            }
+        }
+    }
+
+    @Test
+    void aNodeOfTheLastReleaseTakesOverWithAWarning() throws IOException {
+        Program released = new Program("Granary", List.of(TestLauncher.ofLastRelease(folder).toString()));
+        TrialNode node = new TrialNode(released, NodePorts.next(), folder.resolve("released"), List.of("--cluster-enabled", "yes"));
+        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+            OldServer.start(node);
+            node.ask("CLUSTER", "ADDSLOTSRANGE", 0, Slot.COUNT - 1);
+            await().until(() -> node.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+            Run.expecting(0, "follow", old.start().address().toString(), node.address().toString());
+
+            Run run = Run.expecting(0, "take-over", node.address().toString(), "--writers-stopped");
+
+            assertThat(run.out()).doesNotContain("refuses writes");
+            assertThat(run.err()).contains("has not proven that the old server refuses writes");
+            assertThat(node.ask("SET", "key", "value")).isEqualTo("OK");
+        } finally {
+            node.kill();
+        }
+    }
+
+    private static Runnable unchecked(Callable<?> action) {
+        return () -> {
+            try {
+                action.call();
+            } catch (Exception failure) {
+                throw new IllegalStateException(failure);
+            }
+        };
     }
 
     @ParameterizedTest

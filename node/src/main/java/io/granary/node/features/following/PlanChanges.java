@@ -27,6 +27,7 @@ public final class PlanChanges {
     static final CommandException KEYS =
             Errors.err("The target has keys already. Delete them first, because they would be mixed with those of the server to follow");
 
+    private static final CommandException STOPPED = Errors.err("An operator has stopped the following");
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final int END_MS = 1000;
@@ -68,8 +69,10 @@ public final class PlanChanges {
      * the upstream accept writes again. The end of the plan must not reach them afterwards.
      *
      * @return false if no other owner has answered, so that the plan is still in force here
+     * @throws CommandException if an operator has stopped this plan
      */
-    public boolean end() {
+    public boolean end(FollowPlan plan) {
+        requireNotStopped(plan);
         ClusterView cluster = view.get();
         long lateNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(END_MS);
         List<NodeView> others = cluster.nodes().stream().filter(node -> !node.id().equals(cluster.myself().id())).toList();
@@ -85,6 +88,7 @@ public final class PlanChanges {
         if (!known.completeOnTimeout(false, END_MS, TimeUnit.MILLISECONDS).join()) {
             return false;
         }
+        requireNotStopped(plan);
         end(Phase.ENDED);
         try {
             for (Thread thread : threads) {
@@ -94,6 +98,14 @@ public final class PlanChanges {
             Thread.currentThread().interrupt();
         }
         return true;
+    }
+
+    private void requireNotStopped(FollowPlan plan) {
+        FollowPlan present = following.plan();
+        if (present == null || present.firstCopyNumber() != plan.firstCopyNumber()
+                || !(present.isInForce() || present.phase() == Phase.ENDED)) {
+            throw STOPPED;
+        }
     }
 
     private boolean endAt(NodeView node, long lateNanos) {
@@ -115,6 +127,10 @@ public final class PlanChanges {
         FollowPlan plan = following.plan();
         if (plan == null) {
             throw FollowedCommand.NO_PLAN;
+        }
+        if (phase == Phase.ENDED && plan.phase() == Phase.DISCARDING) {
+            // clients would write to a copy that is half deleted
+            throw STOPPED;
         }
         if (!plan.hasEnded()) {
             following.agree(plan.in(phase));

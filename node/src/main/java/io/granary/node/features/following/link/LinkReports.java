@@ -72,7 +72,7 @@ public final class LinkReports {
             if (here || other == null) {
                 defer(call, TAKE_OVER_MS, () -> Frame.Bulk.of(runner.takeOver(words == 4)));
             } else {
-                ask(call, other, TAKE_OVER_MS, words == 4 ? List.of("TAKEOVER", STOPPED) : List.of("TAKEOVER"));
+                defer(call, TAKE_OVER_MS, () -> takeOverAt(other, words == 4));
             }
         } else if (call.is(2, "CHECK")) {
             FollowPlan intended = FollowCommands.plan(call);
@@ -96,7 +96,7 @@ public final class LinkReports {
         try (ShardWrites upstream = new ShardWrites(new Server(intended.host(), intended.port()), intended, services)) {
             Json found = new Json();
             try {
-                upstream.examine();
+                upstream.examine(List.of());
             } catch (IOException failure) {
                 found.put("problem", failure.getMessage());
             }
@@ -128,21 +128,30 @@ public final class LinkReports {
         if (runner == null) {
             own.accept(call.reply());
         } else {
-            ask(call, runner, ANSWER_MS, words);
+            defer(call, ANSWER_MS, () -> ask(runner, ANSWER_MS, words));
         }
     }
 
-    private void ask(NodeCall call, NodeView runner, int answerMs, List<String> words) {
-        defer(call, answerMs, () -> {
-            try (NodeConnection connection = services.nodes().open(runner)) {
-                List<String> request = new ArrayList<>(List.of("CLUSTER", "FOLLOW"));
-                request.addAll(words);
-                request.add(HERE);
-                return connection.ask(answerMs, RequestEncoder.encode(request.toArray(String[]::new)));
-            } catch (IOException failure) {
-                throw new IOException("The node that follows the source does not answer: " + failure.getMessage(), failure);
+    private Frame takeOverAt(NodeView runner, boolean writersStopped) throws IOException {
+        if (writersStopped) {
+            Frame answer = ask(runner, TAKE_OVER_MS, List.of("TAKEOVER", STOPPED));
+            // a node of 0.1 does not know the word, and takes over without it
+            if (!answer.isError() || !answer.text().equals(Errors.SYNTAX.text())) {
+                return answer;
             }
-        });
+        }
+        return ask(runner, TAKE_OVER_MS, List.of("TAKEOVER"));
+    }
+
+    private Frame ask(NodeView runner, int answerMs, List<String> words) throws IOException {
+        try (NodeConnection connection = services.nodes().open(runner)) {
+            List<String> request = new ArrayList<>(List.of("CLUSTER", "FOLLOW"));
+            request.addAll(words);
+            request.add(HERE);
+            return connection.ask(answerMs, RequestEncoder.encode(request.toArray(String[]::new)));
+        } catch (IOException failure) {
+            throw new IOException("The node that follows the source does not answer: " + failure.getMessage(), failure);
+        }
     }
 
     /** What takes so long that the client has to wait for it. */

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -52,9 +52,9 @@ public final class Runner implements AutoCloseable {
     /**
      * @param folder for files that this node can lose
      * @param inForce the plan that this node follows now, or null; {@link #planned} tells it a moment later
-     * @param end ends the plan at all nodes, so that clients may write there; false if this has to be repeated
+     * @param end ends the plan at all nodes; false if this has to be repeated. Throws a CommandException if the plan was stopped
      */
-    public Runner(LinkServices services, Disk disk, Path folder, Supplier<@Nullable FollowPlan> inForce, BooleanSupplier end) {
+    public Runner(LinkServices services, Disk disk, Path folder, Supplier<@Nullable FollowPlan> inForce, Predicate<FollowPlan> end) {
         this.services = services;
         this.folder = new Folder(disk, folder);
         takeOver = new TakeOver(services, inForce, end, () -> closed);
@@ -140,7 +140,7 @@ public final class Runner implements AutoCloseable {
         }
         if (ticks) {
             storeServers(latest, present.known());
-            takeOver.poll(latest, links.values().stream().map(link -> link.servers().getFirst()).toList());
+            takeOver.poll(latest, links.values().stream().map(Link::servers).toList());
         }
     }
 

@@ -51,14 +51,21 @@ final class ShardWrites implements AutoCloseable {
         return offset;
     }
 
-    /** Finds the gaps and the warnings, and changes nothing. Fails if a take-over would fail. */
-    void examine() throws IOException {
+    /**
+     * Finds the gaps and the warnings, and changes nothing. Fails if a take-over would fail.
+     *
+     * @param remembered the servers that the shard has had recently
+     */
+    void examine(List<Server> remembered) throws IOException {
         List<String> indexes = primary.indexes();
         if (!indexes.isEmpty()) {
             warnings.add("the cluster may lack these search indexes, because it does not copy definitions: " + String.join(", ", indexes)
                     + ". After the take-over, create those that FT._LIST does not show, with their aliases, synonyms and dictionaries");
         }
         connectToReplicas();
+        // no gap, because a failover or the operator may have removed the server
+        missing(remembered).forEach(server -> warnings.add(server + " is not connected to " + primary.server()
+                + " as a replica now, so a take-over does not make it refuse writes. Shut it down if it is still in use"));
         for (UpstreamWrites each : servers) {
             try {
                 each.prepareRefusal();
@@ -89,6 +96,19 @@ final class ShardWrites implements AutoCloseable {
                 }
             }
         }
+    }
+
+    /** The servers to which this object has no connection. */
+    private List<Server> unreached(List<Server> candidates) {
+        return candidates.stream().filter(address -> servers.stream().noneMatch(each -> each.server().equals(address))).toList();
+    }
+
+    private List<Server> listedReplicas() {
+        return servers.stream().flatMap(each -> each.replicas().stream()).toList();
+    }
+
+    private List<Server> missing(List<Server> remembered) {
+        return unreached(remembered).stream().filter(address -> !listedReplicas().contains(address)).toList();
     }
 
     private UpstreamWrites openReplica(Server address, UpstreamWrites parent) throws IOException {
@@ -162,23 +182,28 @@ final class ShardWrites implements AutoCloseable {
         }
     }
 
-    /** Lets the servers accept writes again, if this or an earlier take-over has made them refuse writes. */
+    /** Prepares {@link #accept} for a runner that does not know what an earlier take-over has changed. */
+    void findReplicasToRepair(List<Server> remembered) {
+        connectToReplicas();
+        unreached(listedReplicas()).forEach(server -> warnOfRefusal(server, "this node cannot use it"));
+        missing(remembered).forEach(server -> warnOfRefusal(server, "it is not connected to " + primary.server()));
+    }
+
+    /** Lets the servers accept writes again, if a take-over has made them refuse writes. The primary comes last, because it may be dead. */
     void accept() throws IOException {
-        if (!primary.refuses()) {
-            return;
-        }
-        if (replicas().isEmpty()) {
-            connectToReplicas();
-        }
         for (UpstreamWrites replica : replicas()) {
             try {
                 replica.accept();
             } catch (IOException failure) {
-                services.log().warning("The replica " + replica.server() + " of the followed server may refuse writes after a failover, "
-                        + "because of its min-replicas-to-write: " + failure.getMessage());
+                warnOfRefusal(replica.server(), String.valueOf(failure.getMessage()));
             }
         }
         primary.accept();
+    }
+
+    private void warnOfRefusal(Server replica, String reason) {
+        services.log().warning("Cannot check min-replicas-to-write at " + replica + ", a replica of the followed server: " + reason
+                + ". If a take-over was undone, this replica may refuse writes after a failover");
     }
 
     /** How an operator lets each server accept writes again, as JSON objects. */

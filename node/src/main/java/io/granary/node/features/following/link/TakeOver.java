@@ -9,6 +9,7 @@ import io.granary.node.features.following.link.StoredLink.State;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.NodeConnection;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * <p>WHY NO WRITE IS LOST OR REFUSED FOR LONG. At no time do both sides accept writes, because 3 comes before 5. The runner may fail in
  * between. Then the next runner searches for the decision before it follows the upstream. If there is one, it does step 5. If there is
  * none, it lets the upstream accept writes again. Step 4 ends only when this node is surely the owner of the slot and its replicas have the
- * decision. So the runners cannot disagree. Once the runner has begun step 4, it never goes back.
+ * decision. So the runners cannot disagree. Once the runner has begun step 4, it goes back only if an operator stops the plan.
  *
  * <p>The runner may also fail during step 5, when only some nodes accept writes. So the decision stays until all nodes know that the
  * cluster has taken over ({@code MarkerUpkeep}). A replica that had no connection in step 4 does not have it, so the next runner also asks
@@ -64,7 +66,7 @@ final class TakeOver {
 
     private final LinkServices services;
     private final Supplier<@Nullable FollowPlan> inForce;
-    private final BooleanSupplier end;
+    private final Predicate<FollowPlan> end;
     private final BooleanSupplier closed;
     private final ReentrantLock turn = new ReentrantLock();
     /** The plan whose upstreams accept writes, as far as a take-over is concerned. */
@@ -82,10 +84,10 @@ final class TakeOver {
      * Creates the take-over.
      *
      * @param inForce the plan that this node follows now, or null
-     * @param end lets all nodes accept writes; false if this has to be repeated
+     * @param end lets all nodes accept writes; false if this has to be repeated. Throws a CommandException if the plan was stopped
      * @param closed whether this node stops
      */
-    TakeOver(LinkServices services, Supplier<@Nullable FollowPlan> inForce, BooleanSupplier end, BooleanSupplier closed) {
+    TakeOver(LinkServices services, Supplier<@Nullable FollowPlan> inForce, Predicate<FollowPlan> end, BooleanSupplier closed) {
         this.services = services;
         this.inForce = inForce;
         this.end = end;
@@ -108,7 +110,7 @@ final class TakeOver {
             for (Link link : links) {
                 sides.add(new Side(link, new ShardWrites(link.servers().getFirst(), plan, services)));
             }
-            atEach(sides, side -> side.upstream.examine());
+            atEach(sides, side -> side.upstream.examine(side.link.servers()));
             List<String> gaps = collect(sides, ShardWrites::gaps);
             if (!gaps.isEmpty() && !writersStopped) {
                 throw Errors.err(String.join("; ", gaps) + ". Stop the applications that write, and add --writers-stopped");
@@ -164,7 +166,12 @@ final class TakeOver {
             undo(plan, sides);
             throw failure;
         }
-        complete(plan);
+        try {
+            complete(plan);
+        } catch (CommandException stopped) {
+            undo(plan, sides);
+            throw stopped;
+        }
         return Math.max(full ? FULL_PAUSE_MS : 0, TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - begun));
     }
 
@@ -265,7 +272,7 @@ final class TakeOver {
     private void complete(FollowPlan plan) throws IOException {
         do {
             awaitDecision(plan);
-        } while (!end.getAsBoolean());
+        } while (!end.test(plan));
     }
 
     /** Waits until every later owner of the slot will know the decision. */
@@ -338,20 +345,24 @@ final class TakeOver {
         }
     }
 
-    /** Completes or undoes what another runner has begun. Called once a second by the runner. */
-    void poll(FollowPlan plan, List<Server> upstreams) {
+    /**
+     * Completes or undoes what another runner has begun. Called once a second by the runner.
+     *
+     * @param upstreams the servers of each shard, its primary first
+     */
+    void poll(FollowPlan plan, List<List<Server>> upstreams) {
         if (!plan.equals(clean) && !upstreams.isEmpty()) {
             beginToSettle(plan, upstreams);
         }
     }
 
-    private void beginToSettle(FollowPlan plan, List<Server> upstreams) {
+    private void beginToSettle(FollowPlan plan, List<List<Server>> upstreams) {
         if (!turn.isLocked()) {
             Thread.ofVirtual().name("follow-end").start(() -> settle(plan, upstreams));
         }
     }
 
-    private void settle(FollowPlan plan, List<Server> upstreams) {
+    private void settle(FollowPlan plan, List<List<Server>> upstreams) {
         if (!turn.tryLock()) {
             return;
         }
@@ -360,14 +371,17 @@ final class TakeOver {
                 complete(plan);
                 return;
             }
-            for (Server server : upstreams) {
-                try (ShardWrites upstream = new ShardWrites(server, plan, services)) {
+            for (List<Server> shard : upstreams) {
+                try (ShardWrites upstream = new ShardWrites(shard.getFirst(), plan, services)) {
+                    upstream.findReplicasToRepair(shard);
                     upstream.accept();
                 }
             }
             clean = plan;
         } catch (IOException reason) {
             services.log().debug("The source may still refuse writes: " + reason.getMessage());
+        } catch (CommandException stopped) {
+            services.log().warning("The followed server may still refuse writes, because of its min-replicas-to-write: " + stopped.text());
         } finally {
             turn.unlock();
         }

@@ -117,7 +117,9 @@ final class UpstreamWrites implements AutoCloseable {
     void prepareRefusal() throws IOException {
         int present = setting(replicas);
         boolean counts = setting(lag) > 0;
-        connection.order("CONFIG", "SET", replicas, Integer.toString(present));
+        // a take-over may run meanwhile, so this tries a setting that it does not change
+        String harmless = counts ? lag : "repl-timeout";
+        connection.order("CONFIG", "SET", harmless, Integer.toString(setting(harmless)));
         replicasBefore = counts ? present % NEVER_ENOUGH : 0;
         refusal.add(new String[] {"CONFIG", "SET", replicas, Integer.toString(NEVER_ENOUGH + replicasBefore)});
         if (!counts) {
@@ -246,7 +248,7 @@ final class UpstreamWrites implements AutoCloseable {
     // ---- the way back
 
     /** Whether a take-over has made the server refuse writes. */
-    boolean refuses() throws IOException {
+    private boolean refuses() throws IOException {
         try {
             return setting(replicas) >= NEVER_ENOUGH;
         } catch (NodeConnection.Refusal _) {
