@@ -1,5 +1,6 @@
 package io.granary.node.replication;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.LiveServer;
@@ -99,6 +100,11 @@ final class Peer implements AutoCloseable {
     /** Sends REPLICAOF NO ONE until it succeeds, like {@link #follow}. */
     void lead() {
         await().until(() -> text("REPLICAOF", "NO", "ONE").equals("OK"));
+    }
+
+    /** Saves as soon as no other snapshot runs: that for a replica, or the save that follows a full sync. */
+    void save() {
+        assertThat(await().until(() -> text("SAVE"), reply -> !reply.equals("ERR Background save already in progress"))).isEqualTo("OK");
     }
 
     Peer awaitLink() {

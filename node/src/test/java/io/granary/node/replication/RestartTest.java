@@ -44,8 +44,7 @@ class RestartTest {
                 replica.awaitLink();
                 fill(primary, "while");
                 replica.awaitSame(primary);
-                // the save that follows a full sync may not have ended
-                await().until(() -> replica.text("SAVE").equals("OK"));
+                replica.save();
             }
             fill(primary, "after");
             try (Peer replica = startHere("--replicaof", "127.0.0.1 " + primary.port())) {
@@ -64,7 +63,7 @@ class RestartTest {
             fill(primary, "new");
             try (Peer replica = startHere()) {
                 fill(replica, "old");
-                assertThat(replica.text("SAVE")).isEqualTo("OK");
+                replica.save();
                 replica.follow(primary.port());
                 replica.awaitLink();
                 // rdb_saves counts the saves that have begun
@@ -87,7 +86,7 @@ class RestartTest {
                 replica.awaitLink();
                 fill(primary, "while");
                 replica.awaitSame(primary);
-                assertThat(primary.text("SAVE")).isEqualTo("OK");
+                primary.save();
             }
             try (Peer primary = startHere()) {
                 fill(primary, "after");
@@ -113,7 +112,7 @@ class RestartTest {
                 primary.ask("SET", "goes", "1", "PX", "1");
                 replica.follow(primary.port());
                 replica.awaitLink();
-                assertThat(primary.text("SAVE")).isEqualTo("OK");
+                primary.save();
                 assertThat(replica.text("DBSIZE")).isEqualTo("2");
             }
             try (Peer primary = startHere()) {
@@ -136,7 +135,7 @@ class RestartTest {
                 other.awaitLink();
                 fill(one, "while");
                 other.awaitSame(one);
-                assertThat(one.text("SAVE")).isEqualTo("OK");
+                one.save();
             }
             other.ask("REPLICAOF", "NO", "ONE");
             fill(other, "after");

@@ -124,7 +124,7 @@ class ValuesTravelTest {
             replica.awaitSame(primary);
             replica.lead();
             assertStreamsAreSame(replica, entry);
-            assertThat(replica.text("SAVE")).isEqualTo("OK");
+            replica.save();
             Path saved = Path.of(((Frame.Array) replica.ask("CONFIG", "GET", "dir")).items().getLast().text(), "dump.rdb");
             Files.copy(saved, folder.resolve("dump.rdb"));
         }
