@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
@@ -18,6 +19,8 @@ class PowerCutStoriesTest extends ClusterStories {
 
     private static final int NODES = 6;
     private static final int WRITES = 500;
+    /** Each write may wait for a sync. This test does not judge the speed of the disk. */
+    private static final Duration WRITES_TIMEOUT = Duration.ofMinutes(2);
 
     @Override
     protected TrialCluster start(Program granary) throws IOException {
@@ -50,7 +53,7 @@ class PowerCutStoriesTest extends ClusterStories {
             writers.put(primary, Writer.start(TrialCluster.tagOf(primary), cluster, primary));
         }
         long begun = System.nanoTime();
-        await().until(() -> writers.values().stream().allMatch(writer -> writer.count() > WRITES)
+        await().atMost(WRITES_TIMEOUT).until(() -> writers.values().stream().allMatch(writer -> writer.count() > WRITES)
                 && System.nanoTime() - begun > 2 * lostMsMax * 1_000_000);
         long cut = System.nanoTime();
         // all get the signal before any is waited for, so that no replica takes over in between
