@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the configuration file, the standard input and the options, line by line. If a directive appears several times, the
@@ -144,8 +145,8 @@ final class ConfigReader {
     }
 
     /** Tells whether the name or the value is wrong, because Redis's error does not say so. */
-    private String cause(Setting setting, String name) {
-        if (setting != null || SPECIAL.contains(name) || name.indexOf('.') >= 0) {
+    private String cause(@Nullable Setting setting, String name) {
+        if (setting != null || SPECIAL.contains(name) || ModuleLines.isSetting(name)) {
             return "";
         }
         String similar = configuration.similar(name);
@@ -186,10 +187,9 @@ final class ConfigReader {
             case "rename-command" -> values.size() == 2 && configuration.rename(values.get(0), values.get(1));
             case "user" -> !values.isEmpty() && configuration.users().declare(values);
             case "source" -> configuration.sources().declare(values);
-            case "loadmodule" -> !values.isEmpty() && refuse("modules are not supported");
+            case "loadmodule" -> new ModuleLines(configuration).load(values);
             case "sentinel" -> !values.isEmpty() && refuse("sentinel directive while not in sentinel mode");
-            default -> name.indexOf('.') >= 0
-                    && refuse(values.isEmpty() ? "Module config specified without value" : "modules are not supported");
+            default -> new ModuleLines(configuration).set(name, values);
         };
         if (!known) {
             throw new BadValueException("Bad directive or wrong number of arguments");

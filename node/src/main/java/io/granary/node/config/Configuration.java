@@ -327,11 +327,17 @@ public final class Configuration {
 
     void assignFromFile(Setting setting, String value) {
         Directive directive = setting.directive();
-        if (!directive.isEffective() && !value.equals(directive.initial()) && !withoutEffect.contains(setting.name())) {
-            withoutEffect.add(setting.name());
+        if (!directive.isEffective() && !value.equals(directive.initial())) {
+            noteWithoutEffect(setting.name());
         }
         given.add(setting.name());
         setting.assign(value);
+    }
+
+    void noteWithoutEffect(String line) {
+        if (!withoutEffect.contains(line)) {
+            withoutEffect.add(line);
+        }
     }
 
     /** Notes a new name for a command; always true, for the reader's table. */

@@ -203,8 +203,20 @@ class ConfigReaderTest {
 
     @Test
     void whatIsNotSupportedIsRefusedByName() {
-        assertThatThrownBy(() -> read("loadmodule /x.so")).hasMessage("modules are not supported");
-        assertThatThrownBy(() -> read("bf.error-rate 0.1")).hasMessage("modules are not supported");
+        assertThatThrownBy(() -> read("loadmodule /x.so")).hasMessageStartingWith("modules are not supported");
+        assertThatThrownBy(() -> read("loadmodule /json/research-tools.so")).hasMessageStartingWith("modules are not supported");
+        assertThatThrownBy(() -> read("graph.threads 2")).hasMessage("modules are not supported");
+        assertThatThrownBy(() -> read("search-timeout")).hasMessage("Module config specified without value");
+    }
+
+    @Test
+    void theModulesOfRedisAndValkeyAreAcceptedAndTheLogNamesWhatIsLeftOut() throws Exception {
+        assertThat(read("loadmodule ./modules/rejson.so", "loadmodule redisbloom.so", "loadmodule /lib/libvalkey_bloom.so").withoutEffect())
+                .isEmpty();
+        assertThat(read("loadmodule /m/redisearch.so TIMEOUT 0", "loadmodule /m/redistimeseries.so", "search-timeout 500",
+                "search-_numeric-compress no", "bf-error-rate 0.001", "json.max-path-limit 128").withoutEffect())
+                .containsExactly("the options of loadmodule redisearch.so", "loadmodule redistimeseries.so", "search-timeout",
+                        "search-_numeric-compress", "bf-error-rate", "json.max-path-limit");
     }
 
     @Test

@@ -30,7 +30,11 @@ final class ConfigurationReference {
             `source` names a database or a web service from which keys come ([sources](../features/sources.md)).
             `rename-command` gives a command another name, or removes it with `""`. `user name rule ...` declares a user with
             the rules of ACL SETUSER. Declare all users either in such lines or in the file of `aclfile`; both take precedence
-            over `requirepass`. Granary does not support modules or `sentinel`, and refuses their directives.
+            over `requirepass`. Granary refuses the directive `sentinel`.
+
+            JSON, search, Bloom filters and vector sets are built in, so `loadmodule` for them does nothing. The node also starts with the
+            lines for time series and Gears, which it does not have. It refuses other modules. Settings of modules (`search-*`, `bf-*`,
+            `cf-*`, `ts-*`, `json.*`) have no effect unless a table below lists them. The log names these lines.
 
             A JVM cannot go to the background itself. `bin/granary-server` does it if `daemonize` is `yes`.
             """;
