@@ -98,7 +98,7 @@ public final class ServerCommands {
                 wanted.add(word);
             }
         }
-        String text = all.text(call.argc() == 1 ? Set.of("default") : wanted);
+        String text = all.text(call.argc() == 1 ? Set.of("default") : wanted, call.database());
         call.reply().verbatim("txt", text.getBytes(StandardCharsets.ISO_8859_1));
     }
 

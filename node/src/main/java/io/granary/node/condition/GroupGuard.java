@@ -15,6 +15,7 @@ import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.MemoryGroup;
 import io.granary.slots.keyspace.MemoryGroups;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
@@ -138,6 +139,11 @@ public final class GroupGuard {
     /** Whether there are groups. */
     public boolean active() {
         return groups.active();
+    }
+
+    /** The policy for the keys of a database whose names match no pattern but {@code *}. */
+    public EvictionPolicy policy(int database) {
+        return groups.policy(database, MemorySegment.NULL, 0, 0, policyOfNode);
     }
 
     /** Whether any group has a limit. */

@@ -26,9 +26,13 @@ public final class Info {
         return section.heading().toLowerCase(Locale.ROOT);
     }
 
-    /** The text of the sections asked for: by name, or {@code default}, {@code all}, {@code everything}. */
-    public String text(Set<String> wanted) {
-        InfoText out = new InfoText();
+    /**
+     * The text of the sections asked for: by name, or {@code default}, {@code all}, {@code everything}.
+     *
+     * @param database the index of the database that the client has selected
+     */
+    public String text(Set<String> wanted, int database) {
+        InfoText out = new InfoText(database);
         boolean all = wanted.stream().anyMatch(EVERYTHING::contains);
         boolean byDefault = wanted.contains(DEFAULT);
         for (InfoSection section : sections) {

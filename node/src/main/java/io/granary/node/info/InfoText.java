@@ -8,6 +8,16 @@ final class InfoText implements InfoWriter {
     private static final String[] UNITS = {"B", "K", "M", "G", "T", "P"};
 
     private final StringBuilder text = new StringBuilder(4096);
+    private final int database;
+
+    InfoText(int database) {
+        this.database = database;
+    }
+
+    @Override
+    public int database() {
+        return database;
+    }
 
     @Override
     public void heading(String name) {

@@ -5,6 +5,11 @@ import java.util.Locale;
 /** Takes the fields of INFO, section by section: as text for clients, or one by one for metrics. */
 public interface InfoWriter {
 
+    /** The index of the database that the reader has selected; -1 if the reader is no client. */
+    default int database() {
+        return -1;
+    }
+
     /** Begins a section. */
     void heading(String name);
 

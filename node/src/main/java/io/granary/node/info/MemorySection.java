@@ -61,7 +61,8 @@ public final class MemorySection implements InfoSection {
                 .field("used_memory_functions", scripts.libraryBytes())
                 .size("used_memory_scripts", scripts.scriptBytes() + scripts.libraryBytes())
                 .size("maxmemory", limit.value())
-                .field("maxmemory_policy", policy.value())
+                // job queues read this to learn whether their keys can be evicted
+                .field("maxmemory_policy", groups.active() && out.database() >= 0 ? groups.policy(out.database()).text() : policy.value())
                 .decimal("allocator_frag_ratio", now.fragmentation(), 2)
                 .field("allocator_frag_bytes", now.committed() - now.data())
                 .decimal("allocator_rss_ratio", 1, 2)

@@ -20,7 +20,8 @@ public final class PersistenceSection implements InfoSection {
     private final Clock clock;
 
     /** @param lastBackup when the last backup was taken, in Unix seconds; 0 for never */
-    public PersistenceSection(Persistence persistence, AppendOnlyFile appendOnlyFile, NodeCondition condition, LongSetting lastBackup, Clock clock) {
+    public PersistenceSection(
+            Persistence persistence, AppendOnlyFile appendOnlyFile, NodeCondition condition, LongSetting lastBackup, Clock clock) {
         this.persistence = persistence;
         this.appendOnlyFile = appendOnlyFile;
         this.condition = condition;
@@ -37,8 +38,9 @@ public final class PersistenceSection implements InfoSection {
     public void write(InfoWriter out) {
         PersistenceFigures now = PersistenceFigures.of(persistence, clock.unixMs());
         SaveState saves = persistence.saves().state();
-        // Clients send their commands when they see 0. They get LOADING also before the first key of a file, and behind the last one.
-        boolean loading = condition.loading() || now.loading() && !now.loadingBeside();
+        // Clients send their commands when they see 0. They get LOADING also before the first key of a file, after the last one, and from
+        // a node that is new in its cluster.
+        boolean loading = condition.loading() || condition.arriving() || now.loading() && !now.loadingBeside();
         out.field("loading", loading ? 1 : 0)
                 .field("async_loading", now.loadingBeside() ? 1 : 0)
                 .field("current_cow_peak", now.copiedBytesMost())

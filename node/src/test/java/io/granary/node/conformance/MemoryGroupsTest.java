@@ -57,6 +57,17 @@ class MemoryGroupsTest {
         await().until(() -> client.ask("INFO", "memory").contains("memory_groups_changing:0"));
     }
 
+    /** BullMQ and Sidekiq warn that jobs will get lost unless they read {@code noeviction}. */
+    @Test
+    void infoShowsThePolicyOfTheSelectedDatabase() {
+        start("--maxmemory-policy", "allkeys-lru", "--memory-group",
+                "pages pattern page:* policy allkeys-lfu ; jobs database 3 policy noeviction");
+        assertThat(client.ask("INFO", "memory")).contains("maxmemory_policy:allkeys-lru");
+        client.ask("SELECT", "3");
+        assertThat(client.ask("INFO", "memory")).contains("maxmemory_policy:noeviction");
+        assertThat(client.ask("CONFIG", "GET", "maxmemory-policy")).contains("allkeys-lru");
+    }
+
     @Test
     void aFullGroupRefusesItsWritesAndOnlyThem() {
         start("--memory-group", "queue pattern q:* limit 100kb policy noeviction", "--io-threads", "2");

@@ -114,6 +114,7 @@ class StrangersTest {
             on(newcomer, "", client -> client.clusterMeet("127.0.0.1", cluster.node(0).port()));
             // it cannot get the users yet, because it does not know the password
             await().atMost(PATIENCE).until(() -> refusal(newcomer, Jedis::ping).startsWith("LOADING"));
+            assertThat(on(newcomer, "", client -> client.info("persistence")).lines()).contains("loading:1", "loading_eta_seconds:1");
             assertThat(on(newcomer, "", Jedis::clusterMyId)).hasSize(40);
             on(newcomer, "", client -> client.configSet("masterauth", PASSWORD));
             await().atMost(PATIENCE).until(() -> refusal(newcomer, client -> client.auth("alice", "x")).isEmpty());
