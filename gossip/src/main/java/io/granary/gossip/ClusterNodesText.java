@@ -51,7 +51,7 @@ public final class ClusterNodesText {
     private static void line(
             StringBuilder text, ClusterView view, NodeView node, StringBuilder slots, boolean tls, boolean hostnames) {
         text.append(node.id()).append(' ').append(node.ip()).append(':');
-        text.append(tls ? node.tlsPort() : node.port()).append('@').append(node.busPort());
+        text.append(node.toldPort(tls)).append('@').append(node.busPort());
         if (hostnames && !node.hostname().isEmpty()) {
             text.append(',').append(node.hostname());
         }

@@ -25,10 +25,19 @@ public record GossipSettings(
         String hostname,
         String humanName,
         String zone,
-        ReplicaSettings replicas) {
+        ReplicaSettings replicas,
+        ClientPorts clientPorts) {
 
     /** Elections may last for this time even if the node timeout is short, as in Redis. */
     private static final long ELECTION_LEAST_MS = 2000;
+
+    /** The settings of a node whose clients use the same ports as other nodes. */
+    public GossipSettings(
+            long nodeTimeoutMs, boolean requireFullCoverage, int port, int tlsPort, int busPort, boolean tlsCluster, boolean tlsReplication,
+            String announceIp, String hostname, String humanName, String zone, ReplicaSettings replicas) {
+        this(nodeTimeoutMs, requireFullCoverage, port, tlsPort, busPort, tlsCluster, tlsReplication, announceIp, hostname, humanName, zone,
+                replicas, ClientPorts.NONE);
+    }
 
     /** Redis's defaults for a node on a port. */
     public static GossipSettings onPort(int port) {
@@ -53,7 +62,8 @@ public record GossipSettings(
                 hostname,
                 humanName,
                 zone,
-                replicas);
+                replicas,
+                clientPorts);
     }
 
     public GossipSettings withZone(String newZone) {
@@ -69,7 +79,8 @@ public record GossipSettings(
                 hostname,
                 humanName,
                 newZone,
-                replicas);
+                replicas,
+                clientPorts);
     }
 
     public GossipSettings withReplicas(ReplicaSettings newReplicas) {
@@ -85,6 +96,7 @@ public record GossipSettings(
                 hostname,
                 humanName,
                 zone,
-                newReplicas);
+                newReplicas,
+                clientPorts);
     }
 }

@@ -33,7 +33,23 @@ public record NodeView(
         long pongReceivedMs,
         long configEpoch,
         boolean linked,
-        long offset) {
+        long offset,
+        ClientPorts clientPorts) {
+
+    /** A node whose clients use the same ports as other nodes. */
+    public NodeView(
+            NodeId id, String ip, int port, int tlsPort, int busPort, String hostname, String humanName, String zone, String shard,
+            Set<NodeFlag> flags, @Nullable NodeId primary, long pingSentMs, long pongReceivedMs, long configEpoch, boolean linked,
+            long offset) {
+        this(id, ip, port, tlsPort, busPort, hostname, humanName, zone, shard, flags, primary, pingSentMs, pongReceivedMs, configEpoch,
+                linked, offset, ClientPorts.NONE);
+    }
+
+    /** The port that clients are told; 0 if the node has none of this kind. Other nodes connect to {@link #port} or {@link #tlsPort}. */
+    public int toldPort(boolean tls) {
+        int announced = clientPorts.of(tls);
+        return announced != 0 ? announced : tls ? tlsPort : port;
+    }
 
     /** The port for clients by which operators know the node: that for TLS if there is no other. */
     public int knownPort() {

@@ -10,6 +10,9 @@ public sealed interface PingExtension {
     /** The availability zone of the sender. */
     record Zone(String name) implements PingExtension {}
 
+    /** One of the {@link ClientPorts} of the sender. */
+    record ClientPort(boolean tls, int port) implements PingExtension {}
+
     /** A node that was forgotten. Gossip must not add it again for {@code ttlS} seconds. */
     record ForgottenNode(NodeId id, long ttlS) implements PingExtension {}
 

@@ -2,6 +2,7 @@ package io.granary.gossip.machine;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.ClientPorts;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeFlag;
@@ -309,7 +310,7 @@ final class Reception {
      */
     private void extensions(Link link, Node sender, BusMessage.Heartbeat heartbeat) {
         boolean reads = heartbeat.header().has(BusHeader.EXTENSIONS);
-        sender.readsZone = heartbeat.header().readsShortHeaders();
+        sender.readsValkeyExtensions = heartbeat.header().readsShortHeaders();
         if (reads && !sender.readsExtensions) {
             sender.readsExtensions = true;
             if (heartbeat.type() == MessageType.PONG) {
@@ -322,6 +323,7 @@ final class Reception {
         String hostname = "";
         String humanName = "";
         String zone = "";
+        ClientPorts clientPorts = ClientPorts.NONE;
         String shard = sender.shard();
         String eventInterest = "";
         String sharedVersion = "";
@@ -330,6 +332,7 @@ final class Reception {
                 case PingExtension.Hostname named -> hostname = named.name();
                 case PingExtension.HumanName named -> humanName = named.name();
                 case PingExtension.Zone told -> zone = told.name();
+                case PingExtension.ClientPort told -> clientPorts = clientPorts.with(told.tls(), told.port());
                 case PingExtension.ShardId told -> shard = told.id();
                 case PingExtension.ForgottenNode forgotten -> forgotten(forgotten);
                 case PingExtension.EventInterest told -> eventInterest = told.names();
@@ -346,10 +349,11 @@ final class Reception {
         sender.eventInterest = eventInterest;
         sender.sharedVersion = sharedVersion;
         if (!hostname.equals(sender.hostname) || !humanName.equals(sender.humanName) || !zone.equals(sender.zone)
-                || sender.shard(shard)) {
+                || !clientPorts.isSame(sender.clientPorts) || sender.shard(shard)) {
             sender.hostname = hostname;
             sender.humanName = humanName;
             sender.zone = zone;
+            sender.clientPorts = clientPorts;
             sender.shard(shard);
             state.learned(false);
         }

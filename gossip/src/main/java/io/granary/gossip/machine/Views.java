@@ -134,7 +134,8 @@ final class Views {
                 node.pongReceivedMs,
                 configEpoch,
                 linked,
-                node.offset);
+                node.offset,
+                node.clientPorts);
     }
 
     /** Whether a view still matches the node's own data and the time of its last message. */
@@ -146,6 +147,7 @@ final class Views {
                 && view.port() == node.port
                 && view.tlsPort() == node.tlsPort
                 && view.busPort() == node.busPort
+                && view.clientPorts().isSame(node.clientPorts)
                 && view.flags().equals(node.flags)
                 && view.ip().equals(node.ip)
                 && view.shard().equals(node.shard())

@@ -1,6 +1,7 @@
 package io.granary.gossip.state;
 
 import io.granary.gossip.BusHeader;
+import io.granary.gossip.ClientPorts;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.slots.SlotSet;
@@ -26,6 +27,7 @@ public final class Node {
     public int port;
     public int tlsPort;
     public int busPort;
+    public ClientPorts clientPorts = ClientPorts.NONE;
     public String hostname = "";
     public String humanName = "";
 
@@ -104,8 +106,8 @@ public final class Node {
     /** Whether it has told that it reads ping extensions. */
     public boolean readsExtensions;
 
-    /** Whether the node can be told a zone. Redis would log a warning each time. */
-    public boolean readsZone;
+    /** Whether the node can be told a zone and ports for clients. Redis would log a warning each time. */
+    public boolean readsValkeyExtensions;
 
     /** Our connection to it, being made or up; null when none. */
     public @Nullable Link link;

@@ -1,13 +1,14 @@
 package io.granary.gossip.state;
 
+import io.granary.gossip.ClientPorts;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.SlotGrant;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The extensions behind the gossip of a heartbeat: this node's names and zone, its grant of slots, forgotten nodes, the keyspace events
- * that its clients want, and the version of the shared document.
+ * The extensions after the gossip of a heartbeat: this node's names, zone and ports for clients, its grant of slots, forgotten nodes, the
+ * keyspace events that its clients want, and the version of the shared document.
  */
 final class PingExtensions {
 
@@ -48,8 +49,8 @@ final class PingExtensions {
         if (!state.myself.humanName.isEmpty()) {
             extensions.add(new PingExtension.HumanName(state.myself.humanName));
         }
-        if (!state.myself.zone.isEmpty() && receiver != null && receiver.readsZone) {
-            extensions.add(new PingExtension.Zone(state.myself.zone));
+        if (receiver != null && receiver.readsValkeyExtensions) {
+            addThoseOfValkey(extensions);
         }
         if (!wantedEvents.isEmpty() && receiver != null && receiver.newest != null) {
             extensions.add(new PingExtension.EventInterest(wantedEvents));
@@ -60,5 +61,18 @@ final class PingExtensions {
         extensions.addAll(blacklist.told());
         extensions.add(new PingExtension.ShardId(state.myself.shard()));
         return extensions;
+    }
+
+    private void addThoseOfValkey(List<PingExtension> extensions) {
+        if (!state.myself.zone.isEmpty()) {
+            extensions.add(new PingExtension.Zone(state.myself.zone));
+        }
+        ClientPorts ports = state.myself.clientPorts;
+        if (ports.port() != 0) {
+            extensions.add(new PingExtension.ClientPort(false, ports.port()));
+        }
+        if (ports.tlsPort() != 0) {
+            extensions.add(new PingExtension.ClientPort(true, ports.tlsPort()));
+        }
     }
 }

@@ -223,6 +223,10 @@ public final class BusDecoder {
                 String name = text(in, from, to);
                 return Names.isZone(name) ? new PingExtension.Zone(name) : null;
             }
+            case BusLayout.CLIENT_PORT, BusLayout.CLIENT_TLS_PORT -> {
+                atLeast(Short.BYTES, from, to);
+                return new PingExtension.ClientPort(type == BusLayout.CLIENT_TLS_PORT, unsigned(in, from));
+            }
             case BusLayout.FORGOTTEN_NODE -> {
                 atLeast(BusLayout.FORGOTTEN_NODE_BYTES, from, to);
                 long ttlS = in.getLong(from + NodeId.LENGTH);

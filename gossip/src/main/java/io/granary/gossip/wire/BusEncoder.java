@@ -74,6 +74,7 @@ public final class BusEncoder {
             case PingExtension.Hostname hostname -> hostname.name().length() + 1;
             case PingExtension.HumanName humanName -> humanName.name().length() + 1;
             case PingExtension.Zone zone -> zone.name().length() + 1;
+            case PingExtension.ClientPort _ -> Short.BYTES;
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE_BYTES;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID_BYTES;
             case PingExtension.Granted _ -> BusLayout.GRANTED_BYTES;
@@ -144,6 +145,7 @@ public final class BusEncoder {
                 case PingExtension.Hostname hostname -> putText(out, hostname.name());
                 case PingExtension.HumanName humanName -> putText(out, humanName.name());
                 case PingExtension.Zone zone -> putText(out, zone.name());
+                case PingExtension.ClientPort told -> out.putShort((short) told.port());
                 case PingExtension.ForgottenNode forgotten -> {
                     putText(out, forgotten.id().hex());
                     out.putLong(forgotten.ttlS());
@@ -183,6 +185,7 @@ public final class BusEncoder {
             case PingExtension.Hostname _ -> BusLayout.HOSTNAME;
             case PingExtension.HumanName _ -> BusLayout.HUMAN_NAME;
             case PingExtension.Zone _ -> BusLayout.ZONE;
+            case PingExtension.ClientPort told -> told.tls() ? BusLayout.CLIENT_TLS_PORT : BusLayout.CLIENT_PORT;
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID;
             case PingExtension.Granted _ -> BusLayout.GRANTED;

@@ -84,6 +84,11 @@ final class BusLayout {
     static final int FORGOTTEN_NODE = 2;
     static final int SHARD_ID = 3;
 
+    /** Valkey sends these from version 9.0 on. Each contains a port in two bytes. */
+    static final int CLIENT_PORT = 6;
+
+    static final int CLIENT_TLS_PORT = 7;
+
     /** Valkey sends it from version 9.1 on. */
     static final int ZONE = 8;
 

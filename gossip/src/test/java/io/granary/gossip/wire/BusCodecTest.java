@@ -230,6 +230,8 @@ final class BusCodecTest {
                         new PingExtension.Hostname("a-host.example.org"),
                         new PingExtension.HumanName("first"),
                         new PingExtension.Zone("eu-1b"),
+                        new PingExtension.ClientPort(false, 443),
+                        new PingExtension.ClientPort(true, 65_535),
                         new PingExtension.ForgottenNode(THREE, 59),
                         new PingExtension.ShardId(TWO.hex())));
     }

@@ -230,10 +230,10 @@ public final class ClusterReports {
                 + (node.zone().isEmpty() ? 0 : 1));
         field(reply, "id", node.id().hex());
         if (node.port() != 0) {
-            field(reply, "port", node.port());
+            field(reply, "port", node.toldPort(false));
         }
         if (node.tlsPort() != 0) {
-            field(reply, "tls-port", node.tlsPort());
+            field(reply, "tls-port", node.toldPort(true));
         }
         field(reply, "ip", node.ip());
         field(reply, "endpoint", preferred.host(node));

@@ -1,5 +1,6 @@
 package io.granary.node.cluster;
 
+import io.granary.gossip.ClientPorts;
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.node.config.BindAddresses;
@@ -20,6 +21,7 @@ final class ClusterSettings {
     private static final List<String> NUMBERS = List.of(
             "port", "tls-port", "cluster-node-timeout",
             "cluster-announce-port", "cluster-announce-tls-port", "cluster-announce-bus-port",
+            "cluster-announce-client-port", "cluster-announce-client-tls-port",
             "cluster-replica-validity-factor", "cluster-migration-barrier", "repl-ping-replica-period");
     private static final List<String> FLAGS = List.of(
             "cluster-require-full-coverage", "cluster-replica-no-failover", "cluster-allow-replica-migration", "tls-cluster",
@@ -54,7 +56,8 @@ final class ClusterSettings {
                 text("cluster-announce-hostname"),
                 text("cluster-announce-human-nodename"),
                 text("availability-zone"),
-                replicas());
+                replicas(),
+                new ClientPorts((int) number("cluster-announce-client-port"), (int) number("cluster-announce-client-tls-port")));
     }
 
     private ReplicaSettings replicas() {

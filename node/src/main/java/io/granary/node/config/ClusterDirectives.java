@@ -80,6 +80,12 @@ final class ClusterDirectives {
             port("cluster-announce-port", 0, "The client port that the node reports; 0 for its own port.").effective().ofNode(),
             port("cluster-announce-tls-port", 0, "The TLS port that the node reports; 0 for its own port.").effective().ofNode(),
             port("cluster-announce-bus-port", 0, "The bus port that the node reports; 0 for its own port.").effective().ofNode(),
+            port("cluster-announce-client-port", 0,
+                    "The port that clients are told, while other nodes use `cluster-announce-port`; 0 for the same port (Valkey).")
+                    .effective().ofNode(),
+            port("cluster-announce-client-tls-port", 0,
+                    "The TLS port that clients are told, while other nodes use `cluster-announce-tls-port`; 0 for the same port (Valkey).")
+                    .effective().ofNode(),
             of("cluster-announce-hostname", FreeText.optional(TextRule.HOSTNAME), "",
                     "The host name that the node reports.").effective().ofNode(),
             of("cluster-announce-human-nodename", FreeText.optional(TextRule.NODENAME), "",

@@ -38,7 +38,7 @@ public enum PreferredEndpoint {
 
     /** The port that a client of this kind of connection is told; the other kind's where the node has only that. */
     public static int port(NodeView node, boolean tls) {
-        int preferred = tls ? node.tlsPort() : node.port();
-        return preferred != 0 ? preferred : tls ? node.port() : node.tlsPort();
+        int preferred = node.toldPort(tls);
+        return preferred != 0 ? preferred : node.toldPort(!tls);
     }
 }
