@@ -3,6 +3,7 @@ package io.granary.gossip;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
@@ -10,7 +11,7 @@ import java.util.Locale;
  * Whether the clients of a cluster are served, and which nodes an operator has to start if not. A node, the CLI and the dashboard
  * use the same sentence.
  *
- * @param text a sentence without its full stop: {@code No client is served for 5,461 slots; start 10.0.0.1:7001 or 10.0.0.4:7004}
+ * @param text a sentence without its full stop: {@code No client is served for 5,461 slots; start 10.0.0.1:7001}
  */
 public record Service(Level level, String text) {
 
@@ -47,8 +48,9 @@ public record Service(Level level, String text) {
      *
      * @param start starts the nodes that are down; empty if only the operator knows how
      * @param fix gives owners to slots without one
+     * @param promotion a clause that tells how a running replica replaces a primary that is down; empty if there is no such replica
      */
-    public record Commands(String start, String fix) {
+    public record Commands(String start, String fix, String promotion) {
 
         /** The start of the named nodes. */
         private String start(String nodes) {
@@ -60,7 +62,8 @@ public record Service(Level level, String text) {
      * What else an operator has to do.
      *
      * @param text a sentence without its full stop; empty if there is nothing to do
-     * @param urgent whether clients cannot write. Then this task comes before the start of a node whose slots are served by another one
+     * @param urgent whether the task has a deadline, or clients cannot write. Then it comes before the start of a node whose slots
+     *     another one serves
      */
     public record Task(String text, boolean urgent) {
 
@@ -94,24 +97,30 @@ public record Service(Level level, String text) {
     /** What has to be done first, or the reason if nothing can be done but wait. */
     private static String next(List<Member> members, Commands commands) {
         List<Member> owners = members.stream().filter(member -> !member.slots().isEmpty()).toList();
-        List<String> shards = owners.stream().filter(owner -> !owner.runs()).map(owner -> ofShard(owner, members)).toList();
+        List<String> shards = owners.stream().filter(owner -> !owner.runs()).map(owner -> downInShard(owner, members)).toList();
         if (!shards.isEmpty()) {
-            return "; " + commands.start(listed(shards, ", and "));
+            return "; " + commands.start(listed(shards, ", ")) + (commands.promotion().isEmpty() ? "" : "; " + commands.promotion());
         }
         int free = Slot.COUNT - slots(owners).size();
         if (free > 0) {
             return "; " + count(free, "slot has", "slots have") + " no owner: run " + commands.fix();
         }
-        return owners.stream().filter(owner -> !owner.serves()).findFirst()
-                .map(owner -> ": " + owner.address() + " says: " + owner.problem()).orElse("");
+        return owners.stream().filter(owner -> !owner.serves())
+                .min(Comparator.comparing(owner -> downInShard(owner, members).isEmpty()))
+                .map(owner -> refusal(owner, downInShard(owner, members), commands)).orElse("");
     }
 
-    /** The nodes of a shard that are down. Each of them could serve its slots. */
-    private static String ofShard(Member owner, List<Member> members) {
-        List<String> nodes = new ArrayList<>(List.of(owner.address()));
-        members.stream().filter(member -> member != owner && member.shard().equals(owner.shard()) && !member.runs())
-                .map(Member::address).forEach(nodes::add);
-        return listed(nodes, " or ");
+    private static String refusal(Member owner, String downReplicas, Commands commands) {
+        return ": " + owner.address() + " says: " + owner.problem() + (downReplicas.isEmpty() ? "" : "; " + commands.start(downReplicas));
+    }
+
+    /**
+     * The nodes of a shard that are down, the owner first. The shard needs all of them: a replica that has just started does not take
+     * over, and a primary that has just started waits for its replicas, which may have more data.
+     */
+    private static String downInShard(Member owner, List<Member> members) {
+        return listed(members.stream().filter(member -> member.shard().equals(owner.shard()) && !member.runs())
+                .sorted(Comparator.comparing(member -> member.slots().isEmpty())).map(Member::address).toList(), " and ");
     }
 
     private static String listed(List<String> names, String between) {
@@ -136,6 +145,6 @@ public record Service(Level level, String text) {
             NodeId primary = node.primary();
             return new Member(node.address(), (primary == null ? node.id() : primary).toString(), view.ownedBy(node),
                     !node.is(NodeFlag.FAIL) && !node.is(NodeFlag.PFAIL), view.downReason());
-        }).toList(), new Commands("", "granary fix " + view.myself().address()), Task.NONE);
+        }).toList(), new Commands("", "granary fix " + view.myself().address(), ""), Task.NONE);
     }
 }

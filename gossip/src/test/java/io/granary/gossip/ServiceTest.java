@@ -50,14 +50,14 @@ class ServiceTest {
     @Test
     void aShardIsDownAndTheOthersServe() {
         stop("a1", "a2");
-        assertService(Level.INTERRUPTED, "No client is served for 5,461 slots; start a1 or a2");
+        assertService(Level.INTERRUPTED, "No client is served for 5,461 slots; start a1 and a2");
     }
 
     @Test
     void aShardIsDownAndTheOthersRefuseTheirClients() {
         refuse("node a1 has failed with 5461 slot(s), and no replica takes over");
         stop("a1", "a2", "b1");
-        assertService(Level.INTERRUPTED, "No client is served; start a1 or a2, and b1");
+        assertService(Level.INTERRUPTED, "No client is served; start a1 and a2, b1");
     }
 
     @Test
@@ -70,6 +70,13 @@ class ServiceTest {
     void theOwnersRunButDoNotServe() {
         refuse("only 1 of 3 masters can be reached");
         assertService(Level.INTERRUPTED, "No client is served: a1 says: only 1 of 3 masters can be reached");
+    }
+
+    @Test
+    void aPrimaryWaitsForItsReplica() {
+        refuse("a replica may have more");
+        stop("b2");
+        assertService(Level.INTERRUPTED, "No client is served: b1 says: a replica may have more; start b2");
     }
 
     @Test
@@ -86,13 +93,13 @@ class ServiceTest {
         stop("b2");
         assertService(Level.DEGRADED, "All slots are served, but c1 refuses writes");
         stop("b1", "b2");
-        assertService(Level.INTERRUPTED, "No client is served for 5,462 slots; start b1 or b2");
+        assertService(Level.INTERRUPTED, "No client is served for 5,462 slots; start b1 and b2");
     }
 
     @Test
     void theCommandThatStartsTheNodesIsSaid() {
         stop("b2");
-        assertThat(Service.of(members, new Commands("granary up", ""), Task.NONE).text())
+        assertThat(Service.of(members, new Commands("granary up", "", ""), Task.NONE).text())
                 .isEqualTo("All slots are served; 1 node is down: start b2 with granary up");
     }
 
@@ -112,7 +119,7 @@ class ServiceTest {
     }
 
     private void assertService(Level level, String text) {
-        assertThat(Service.of(members, new Commands("", "granary fix a1"), task)).isEqualTo(new Service(level, text));
+        assertThat(Service.of(members, new Commands("", "granary fix a1", ""), task)).isEqualTo(new Service(level, text));
     }
 
     private void stop(String... addresses) {

@@ -1,6 +1,7 @@
 package io.granary.tools.cluster;
 
 import io.granary.slots.SlotSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
@@ -13,7 +14,20 @@ import java.util.Locale;
  * @param nodes the addresses of the affected nodes
  * @param slots the affected slots; empty if the problem does not concern slots
  */
-public record Finding(Kind kind, String text, String next, List<String> nodes, SlotSet slots) {
+public record Finding(Kind kind, String text, String next, List<String> nodes, SlotSet slots, Urgency urgency) {
+
+    /** The order in which an operator should act. */
+    public static final Comparator<Finding> MOST_URGENT_FIRST =
+            Comparator.comparing(Finding::urgency).thenComparing(finding -> !finding.isProblem());
+
+    /** Why a finding comes before others, the most urgent first. */
+    public enum Urgency {
+        /** The advice helps only for a short time. */
+        DEADLINE,
+        /** The clients of a primary cannot write, although all slots are served. */
+        WRITES_REFUSED,
+        NONE
+    }
 
     /** The kinds of problems. Programs depend on their names, so the names do not change. */
     public enum Kind {
@@ -70,15 +84,15 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
             this.problem = problem;
         }
 
-        /** Whether the clients of a primary with this problem cannot write, although all slots are served. */
-        boolean stopsWrites() {
-            return this == MEMORY_FULL || this == SAVE_FAILED;
-        }
-
         /** The name for programs: {@code slot-open}. */
         public String label() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
+    }
+
+    /** A finding that is not urgent. */
+    public Finding(Kind kind, String text, String next, List<String> nodes, SlotSet slots) {
+        this(kind, text, next, nodes, slots, Urgency.NONE);
     }
 
     static Finding of(Kind kind, NodeReport node, String text) {
@@ -91,7 +105,12 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
 
     /** The same with advice. */
     Finding then(String advice) {
-        return new Finding(kind, text, advice, nodes, slots);
+        return new Finding(kind, text, advice, nodes, slots, urgency);
+    }
+
+    /** The same with another urgency. */
+    Finding with(Urgency other) {
+        return new Finding(kind, text, next, nodes, slots, other);
     }
 
     /** The description and the advice, without the last full stop, so that a command at the end can be copied. */

@@ -134,6 +134,17 @@ public record NodeReport(
         return info.text("availability_zone");
     }
 
+    /** The node's {@code maxmemory}; 0 if it has no limit, or could not be asked. */
+    public long maxMemory() {
+        return Math.max(0, info.number("maxmemory"));
+    }
+
+    /** The bytes that count towards {@link #maxMemory}. Unlike Redis, Granary does not count the backlog. */
+    public long limitedBytes() {
+        long backlog = isGranary() ? Math.max(0, info.number("mem_replication_backlog")) : 0;
+        return Math.max(0, info.number("used_memory") - Math.max(0, info.number("mem_not_counted_for_evict")) - backlog);
+    }
+
     Location location() {
         return new Location(zone(), address.host());
     }

@@ -3,14 +3,15 @@ package io.granary.tools.cluster;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Finding.Kind;
+import io.granary.tools.cluster.Finding.Urgency;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * What an operator has to do although all slots are served, the most urgent first. Each finding has its cause and the next step. It needs
@@ -20,7 +21,7 @@ public final class OperatorTasks {
 
     /** The next write may need more than the last percent. */
     private static final double FULL = 0.99;
-    /** A primary below this share of its limit can take keys of another one. */
+    /** A rebalance helps if it leaves each primary below this share of its limit. */
     private static final double ROOMY = 0.8;
     private static final double MORE = 1.5;
     private static final long MB = 1024 * 1024;
@@ -38,16 +39,7 @@ public final class OperatorTasks {
 
     /** The tasks for the nodes that answer. */
     public static List<Finding> in(Survey survey) {
-        OperatorTasks found = new OperatorTasks(survey);
-        found.fullMemory();
-        found.failedSaves();
-        found.refusals();
-        found.openSlots();
-        found.replicas();
-        found.flushedKeys();
-        found.certificates();
-        found.backup();
-        return List.copyOf(found.tasks);
+        return Stream.concat(ofCluster(survey).stream(), ofNodes(survey).stream()).sorted(Finding.MOST_URGENT_FIRST).toList();
     }
 
     /** Only the nodes that refuse this tool, the open slots, and the replicas that do not follow their primaries. */
@@ -81,17 +73,19 @@ public final class OperatorTasks {
 
     private void fullMemory() {
         for (NodeReport node : survey.primaries()) {
-            if (share(node) >= FULL && evictsNothing(node.info())) {
-                String state = share(node) >= 1 ? " refuses writes, because its memory is full (" : " will soon refuse writes, because its memory is nearly full (";
-                tasks.add(Finding.of(Kind.MEMORY_FULL, node, node.address() + state + node.info().text("maxmemory_human") + ")").then(room(node)));
+            double share = share(node.limitedBytes(), node);
+            if (share >= FULL && evictsNothing(node.info())) {
+                String state = share >= 1 ? " refuses writes, because its memory is full ("
+                        : " will soon refuse writes, because its memory is nearly full (";
+                tasks.add(Finding.of(Kind.MEMORY_FULL, node, node.address() + state + node.info().text("maxmemory_human") + ")")
+                        .then(room(node)).with(Urgency.WRITES_REFUSED));
             }
         }
     }
 
-    /** The part of the allowed memory that a node uses; 0 without a limit. */
-    private static double share(NodeReport node) {
-        long most = node.info().number("maxmemory");
-        return most > 0 ? (double) node.info().number("used_memory") / most : 0;
+    /** The part of a node's limit that so many bytes take; 0 without a limit. */
+    private static double share(double bytes, NodeReport node) {
+        return node.maxMemory() > 0 ? bytes / node.maxMemory() : 0;
     }
 
     private static boolean evictsNothing(InfoText info) {
@@ -102,7 +96,9 @@ public final class OperatorTasks {
     }
 
     private String room(NodeReport full) {
-        if (survey.isCluster() && survey.primaries().stream().anyMatch(other -> share(other) < ROOMY)) {
+        List<NodeReport> owners = survey.primaries().stream().filter(primary -> !primary.slots().isEmpty()).toList();
+        double even = owners.stream().mapToLong(NodeReport::limitedBytes).average().orElse(0);
+        if (owners.size() > 1 && owners.stream().allMatch(owner -> share(even, owner) < ROOMY)) {
             return "Run " + survey.command("rebalance", "--by memory") + "; if this does not help, and the machine has free memory, run "
                     + survey.command("call", raisedLimit(full));
         }
@@ -111,9 +107,9 @@ public final class OperatorTasks {
 
     private String raisedLimit(NodeReport full) {
         // a node without a limit must not get one
-        boolean limited = survey.answering().stream().allMatch(node -> node.info().number("maxmemory") > 0);
+        boolean limited = survey.answering().stream().allMatch(node -> node.maxMemory() > 0);
         long most = (limited ? survey.answering() : List.of(full)).stream()
-                .mapToLong(node -> Math.max(node.info().number("maxmemory"), node.info().number("used_memory"))).max().orElseThrow();
+                .mapToLong(node -> Math.max(node.maxMemory(), node.limitedBytes())).max().orElseThrow();
         return "CONFIG SET maxmemory " + mb(most * MORE) + (limited ? "" : " --only-node " + full.address());
     }
 
@@ -121,18 +117,19 @@ public final class OperatorTasks {
         return String.format(Locale.ROOT, "%.0fmb", Math.ceil(bytes / MB));
     }
 
-    /** Those of the primaries come first, because their clients cannot write. */
     private void failedSaves() {
-        for (NodeReport node : survey.answering().stream().sorted(Comparator.comparing(node -> !node.isPrimary())).toList()) {
+        for (NodeReport node : survey.answering()) {
             InfoText info = node.info();
+            Urgency urgency = node.isPrimary() ? Urgency.WRITES_REFUSED : Urgency.NONE;
             if (info.text("aof_last_write_status").equals("err")) {
                 tasks.add(Finding.of(Kind.SAVE_FAILED, node, node.address() + (node.isPrimary() ? " refuses writes, because it" : "")
                         + " cannot write its append-only file" + reason(info.text("aof_last_write_error")))
-                        .then("Make room on its disk; then it continues by itself"));
+                        .then("Make room on its disk; then it continues by itself").with(urgency));
             } else if (info.text("rdb_last_bgsave_status").equals("err")) {
                 tasks.add(Finding.of(Kind.SAVE_FAILED, node, node.address() + (node.isPrimary() ? " may refuse writes, because it" : "")
                         + " could not save its data" + reason(info.text("rdb_last_bgsave_error")))
-                        .then("Make room on its disk, and run " + survey.command("call", "BGSAVE --only-node " + node.address())));
+                        .then("Make room on its disk, and run " + survey.command("call", "BGSAVE --only-node " + node.address()))
+                        .with(urgency));
             }
         }
     }
@@ -218,7 +215,7 @@ public final class OperatorTasks {
 
     // ---- something will be needed later ----
 
-    /** Comes before the other tasks of this kind, because the keys can come back only for some minutes. */
+    /** The keys can come back only for some minutes. */
     private void flushedKeys() {
         // a primary that has as many keys again was filled on purpose, for example from a backup
         List<NodeReport> emptied = survey.primaries().stream().filter(node -> flushed(node) > node.keys()).toList();
@@ -226,7 +223,7 @@ public final class OperatorTasks {
             long keys = emptied.stream().mapToLong(OperatorTasks::flushed).sum();
             tasks.add(new Finding(Kind.KEYS_FLUSHED, String.format(Locale.ROOT, "FLUSHALL or FLUSHDB has just deleted %,d %s", keys, keys == 1 ? "key" : "keys"),
                     "If this was a mistake, run " + survey.command("undo", ""),
-                    emptied.stream().map(node -> node.address().toString()).toList(), SlotSet.EMPTY));
+                    emptied.stream().map(node -> node.address().toString()).toList(), SlotSet.EMPTY, Urgency.DEADLINE));
         }
     }
 
@@ -264,7 +261,7 @@ public final class OperatorTasks {
         return new Finding(Kind.CERTIFICATE, "the " + (owner.equals("ca") ? "CA" : owner) + " certificate of " + holder
                 + (days < 0 ? " has expired" : " expires in " + counted(days)),
                 "Replace its files, and run " + survey.command("call", "CONFIG SET tls-auto-reload-interval 60"),
-                nodes.stream().map(node -> node.address().toString()).toList(), SlotSet.EMPTY);
+                nodes.stream().map(node -> node.address().toString()).toList(), SlotSet.EMPTY, days < 1 ? Urgency.DEADLINE : Urgency.NONE);
     }
 
     private void backup() {

@@ -182,7 +182,7 @@ public record Survey(List<NodeReport> reports, Caller caller) {
             return new Service(Service.Level.DEGRADED, OperatorTasks.refusals(members).getFirst().withAdvice());
         }
         List<Service.Member> each = members.reports.stream().map(NodeReport::member).toList();
-        Service.Commands commands = new Service.Commands(caller.start(), members.command("fix", ""));
+        Service.Commands commands = new Service.Commands(caller.start(), members.command("fix", ""), members.promotions());
         return isCluster() ? Service.of(each, commands, members.firstTask()) : Service.ofServers(each, commands, members.firstTask());
     }
 
@@ -190,12 +190,26 @@ public record Survey(List<NodeReport> reports, Caller caller) {
     private Service.Task firstTask() {
         boolean views = reports.stream().anyMatch(report -> !report.known().isEmpty());
         Stream<Finding> problems = views ? Checkup.of(this, 0).stream().filter(Finding::isProblem) : Stream.empty();
-        return Stream.concat(OperatorTasks.in(this).stream(), problems).sorted(Comparator.comparing(task -> !task.isProblem())).findFirst()
-                .map(task -> new Service.Task(task.withAdvice(), stopsWrites(task))).orElse(Service.Task.NONE);
+        return Stream.concat(OperatorTasks.in(this).stream(), problems).sorted(Finding.MOST_URGENT_FIRST).findFirst()
+                .map(task -> new Service.Task(task.withAdvice(), task.urgency() != Finding.Urgency.NONE)).orElse(Service.Task.NONE);
     }
 
-    private boolean stopsWrites(Finding task) {
-        return task.kind().stopsWrites() && primaries().stream().anyMatch(primary -> task.nodes().contains(primary.address().toString()));
+    /** For each primary that is down and has a running replica, a clause with the command that promotes this replica. */
+    public String promotions() {
+        List<NodeReport> owners = reports.stream().filter(report -> !report.slots().isEmpty()).toList();
+        boolean majority = 2 * owners.stream().filter(NodeReport::runs).count() > owners.size();
+        return owners.stream().filter(owner -> !owner.runs())
+                .flatMap(owner -> replicasOf(owner).stream()
+                        .max(Comparator.comparingLong(replica -> replica.info().number("slave_repl_offset")))
+                        .map(replica -> "if " + owner.address() + " or its data is lost for good, run " + promotion(replica, majority))
+                        .stream())
+                .collect(Collectors.joining("; "));
+    }
+
+    /** @param majority whether enough primaries run to elect the replica */
+    private String promotion(NodeReport replica, boolean majority) {
+        return isCluster() ? command("failover", replica.address() + (majority ? " --force" : " --takeover"))
+                : command("call", "REPLICAOF NO ONE --only-node " + replica.address());
     }
 
     /** A command for this cluster that the operator can type as it is. */

@@ -9,7 +9,6 @@ import io.granary.tools.cluster.StrayKeys;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +59,7 @@ final class CheckCommand implements Callable<Integer> {
         if (strayKeys) {
             findings.addAll(StrayKeys.in(survey, options.access()).findings());
         }
-        findings.sort(Comparator.comparing(finding -> !finding.isProblem()));
+        findings.sort(Finding.MOST_URGENT_FIRST);
         boolean ok = findings.stream().noneMatch(Finding::isProblem);
         RunningMoves moves = RunningMoves.in(survey, options.access());
         Map<String, Object> facts = facts(survey, findings);

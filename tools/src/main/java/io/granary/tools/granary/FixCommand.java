@@ -86,14 +86,10 @@ final class FixCommand implements Callable<Integer> {
                 .filter(report -> !report.slots().isEmpty()).toList();
         if (!down.isEmpty() && !unreachablePrimaries) {
             String start = survey.caller().start();
-            // with a majority of the primaries, a replica takes over by itself
-            String promotions = down.stream().filter(primary -> !survey.replicasOf(primary).isEmpty())
-                    .map(primary -> "; if " + primary.address() + " is lost for good, run "
-                            + survey.command("failover", primary.address() + " --takeover"))
-                    .collect(Collectors.joining());
+            String promotions = survey.promotions();
             throw new ClusterUnhealthy("primaries with slots do not answer: "
                     + down.stream().map(primary -> primary.address().toString()).collect(Collectors.joining(", "))
-                    + "; start them" + (start.isEmpty() ? "" : " with " + start) + promotions
+                    + "; start them" + (start.isEmpty() ? "" : " with " + start) + (promotions.isEmpty() ? "" : "; " + promotions)
                     + "; if all nodes of a shard are lost for good, --fix-with-unreachable-primaries gives their keys up");
         }
         if (survey.primaries().isEmpty()) {

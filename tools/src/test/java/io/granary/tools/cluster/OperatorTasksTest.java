@@ -62,6 +62,18 @@ class OperatorTasksTest {
                         + "granary call a:7001 CONFIG SET maxmemory 144mb");
     }
 
+    /** A rebalance would give the small node even more. */
+    @Test
+    void theLimitRisesIfTheFullNodeHasLessThanTheOthers() {
+        assertThat(twoPrimaries(memory(100_000_001, "noeviction"), "maxmemory:0\nused_memory:300000000").service().text())
+                .contains("CONFIG SET maxmemory").doesNotContain("rebalance");
+    }
+
+    @Test
+    void theBacklogDoesNotFillANodeOfGranary() {
+        assertFirstLine(twoPrimaries("", memory(100_000_001, "noeviction") + "\ngranary_version:1\nmem_replication_backlog:9000000"), "");
+    }
+
     @Test
     void theSameNewLimitIsNamedForAllFullNodes() {
         assertThat(OperatorTasks.in(twoPrimaries(memory(100_000_001, "noeviction"), memory(300_000_000, "noeviction")))).hasSize(2)
@@ -103,10 +115,8 @@ class OperatorTasksTest {
         assertThat(OperatorTasks.in(telling(survey, full))).extracting(Finding::text).containsExactly(
                 "a:7001 refuses writes, because it cannot write its append-only file", "b:7002 cannot write its append-only file");
 
-        List<NodeReport> nodes = new ArrayList<>(survey.reports());
-        nodes.addAll(new Reports().down(3, "c").asAdded().reports());
-        assertThat(new Survey(nodes).service().text()).endsWith("1 node is down: start c:7003");
-        assertThat(telling(new Survey(nodes), full).service().text()).contains("a:7001 refuses writes");
+        assertThat(withNodeDown(survey)).endsWith("1 node is down: start c:7003");
+        assertThat(withNodeDown(telling(survey, full))).contains("a:7001 refuses writes");
     }
 
     @Test
@@ -203,6 +213,20 @@ class OperatorTasksTest {
         Survey survey = twoPrimaries("flushed_keys_kept:9", "flushed_keys_kept:10");
         assertFirstLine(new Survey(survey.reports().stream().map(node -> new NodeReport(node.address(), null, false, node.self(), node.known(),
                 node.cluster(), node.info(), 9)).toList()), "FLUSHALL or FLUSHDB has just deleted 10 keys. If this was a mistake, run granary undo a:7001");
+    }
+
+    @Test
+    void aDeadlineComesBeforeRefusedWritesAndANodeThatIsDown() {
+        String certificate = "tls_server_cert_serial:1F\ntls_server_cert_expires_in_seconds:";
+        assertThat(withNodeDown(twoPrimaries(memory(100_000_001, "noeviction"), "flushed_keys_kept:5"))).contains("granary undo");
+        assertThat(withNodeDown(twoPrimaries(memory(100_000_001, "noeviction"), certificate + 3600))).contains("certificate");
+        assertThat(withNodeDown(twoPrimaries("", certificate + 3 * 86_400))).endsWith("start c:7003");
+    }
+
+    private static String withNodeDown(Survey survey) {
+        List<NodeReport> nodes = new ArrayList<>(survey.reports());
+        nodes.addAll(new Reports().down(3, "c").asAdded().reports());
+        return new Survey(nodes).service().text();
     }
 
     @Test

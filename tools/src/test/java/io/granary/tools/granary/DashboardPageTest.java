@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
@@ -141,6 +142,18 @@ class DashboardPageTest {
 
     @Test
     @Order(6)
+    void theMapShowsWhichSlotsAreLost() {
+        EmbeddedNode primary = cluster.node(1);
+        String lost = primary.view().ownedBy(primary.view().myself()).ranges().stream().map(Object::toString).collect(joining(" "));
+        cluster.nodes().stream().filter(node -> primary.id().equals(node.view().myself().primary())).forEach(EmbeddedNode::stop);
+        primary.stop();
+
+        browser.await("#slot-legend", ", not served");
+        browser.await("#slot-legend .lost", "slots are lost: " + lost);
+    }
+
+    @Test
+    @Order(7)
     void aLostConnectionIsTold() {
         dashboard.end();
 

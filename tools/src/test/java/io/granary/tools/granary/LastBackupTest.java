@@ -46,6 +46,9 @@ class LastBackupTest extends EmbeddedStories {
         assertThat(Run.expecting(0, "check", any).out()).startsWith("All slots are served, but the last backup is 3 days old. Run ")
                 .containsOnlyOnce("last backup");
         assertThat(Run.expecting(0, "undo", any).out()).startsWith("0 keys are back");
+
+        Run.following(Run.expecting(0, "status", any).firstLine().replace("backup-$(date +%F)", folder.resolve("today").toString()));
+        assertThat(Run.expecting(0, "status", any).out()).doesNotContain("backup");
     }
 
     @Test

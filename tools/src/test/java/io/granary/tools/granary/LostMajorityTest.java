@@ -22,13 +22,16 @@ class LostMajorityTest extends EmbeddedStories {
         String down = cluster.node(1).address();
         // a replica without data would refuse to take over
         await().atMost(Duration.ofSeconds(60)).until(() -> cluster.nodes().stream().allMatch(EmbeddedNode::isInSync));
+        String replica = cluster.nodes().stream().filter(node -> cluster.node(1).id().equals(node.view().myself().primary()))
+                .findFirst().orElseThrow().address();
         cluster.node(1).stop();
 
         String advice = Run.expecting(3, "fix", any, "--yes").err();
 
-        String command = "failover " + any + " " + down + " --takeover";
-        assertThat(advice).contains("; if " + down + " is lost for good, run granary " + command + "; ");
+        String promotion = "; if " + down + " or its data is lost for good, run granary failover " + any + " " + replica + " --takeover";
+        assertThat(advice).contains(promotion + "; ");
+        assertThat(Run.expecting(3, "status", any).firstLine()).endsWith(promotion);
         assertThat(Run.expecting(1, "failover", any, down, "--force", "--timeout", "2").err()).contains("--takeover needs no votes");
-        assertThat(Run.expecting(0, command.split(" ")).out()).contains("in place of " + down);
+        assertThat(Run.following(promotion).out()).contains("in place of " + down);
     }
 }

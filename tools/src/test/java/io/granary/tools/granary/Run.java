@@ -14,6 +14,8 @@ import picocli.CommandLine;
 /** One run of the CLI in the test's own process: its exit code and what it printed. */
 public record Run(int code, String out, String err) {
 
+    private static final String PROGRAM = "granary ";
+
     public static Run of(String... arguments) {
         return printingTo(new StringWriter(), arguments);
     }
@@ -31,6 +33,16 @@ public record Run(int code, String out, String err) {
         Run run = of(arguments);
         assertThat(run.code()).as("%s%n%s%n%s", String.join(" ", arguments), run.out, run.err).isEqualTo(code);
         return run;
+    }
+
+    /** Runs the last command that an advice names, which must succeed. Its arguments have no blanks. */
+    static Run following(String advice) {
+        assertThat(advice).contains(PROGRAM);
+        return expecting(0, advice.substring(advice.lastIndexOf(PROGRAM) + PROGRAM.length()).split(" "));
+    }
+
+    String firstLine() {
+        return out.lines().findFirst().orElse("");
     }
 
     /** The document of a run with {@code --json}, which must be all that was printed. */

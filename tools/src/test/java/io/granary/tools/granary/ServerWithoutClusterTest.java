@@ -89,9 +89,12 @@ class ServerWithoutClusterTest {
     void theFirstLineNamesTheServerToStart() throws IOException {
         nodes.removeFirst().stop();
 
-        assertThat(Run.expecting(3, "status", replica()).out()).startsWith("No client is served; start " + address());
+        String advice = Run.expecting(3, "status", replica()).firstLine();
+        assertThat(advice).startsWith("No client is served; start " + address() + "; if " + address() + " or its data is lost for good");
         assertThat(Run.expecting(3, "backup", replica(), folder.resolve("backup").toString()).err())
                 .contains("primary " + address() + " does not answer");
+        Run.following(advice);
+        assertThat(Run.expecting(0, "status", replica()).out()).contains("The server is ok");
     }
 
     @Test
@@ -127,7 +130,7 @@ class ServerWithoutClusterTest {
             nodes.removeFirst().stop();
 
             now = page.await("cluster", facts -> facts.get("level").asText().equals("interrupted"));
-            assertThat(now.get("service").asText()).isEqualTo("No client is served; start " + address());
+            assertThat(now.get("service").asText()).startsWith("No client is served; start " + address());
         }
     }
 

@@ -9,6 +9,7 @@ const SLOTS = 16384;
 const REFRESH_MS = 5000;
 const OWNERS_LISTED = 12;
 const HOTTEST = 5;
+const RANGES_LISTED = 4;
 const SERVING = new Set(['ok', 'suspected', 'refuses']);
 const MEASURES = {
   keys: number => `${count(number)} ${number === 1 ? 'key' : 'keys'}`,
@@ -19,8 +20,8 @@ const MEASURES = {
 const canvas = find('slot-map');
 const owners = new Array(SLOTS);
 const targets = new Array(SLOTS);
-/** The owners that serve no client. */
-let silent = new Set();
+/** The states of the nodes by their IDs. */
+let states = new Map();
 let names = new Map();
 let nodes = [];
 let moves = [];
@@ -36,13 +37,16 @@ export function show(cluster) {
   nodes = cluster.nodes;
   moves = cluster.moves;
   names = new Map(nodes.map(node => [node.id, node.address]));
-  silent = new Set(nodes.filter(node => !SERVING.has(node.state)).map(node => node.id));
+  states = new Map(nodes.map(node => [node.id, node.state]));
   owners.fill(null);
   targets.fill(null);
   for (const node of nodes) each(node.slots, slot => owners[slot] = node.id);
   for (const move of moves) each(move.slots, slot => targets[slot] = move.target);
   draw();
 }
+
+/** Whether no running node owns a slot. The other owners refuse their clients then, too, but they have their keys. */
+const isLost = slot => !owners[slot] || states.get(owners[slot]) === 'down';
 
 function each(ranges, visit) {
   for (let i = 0; i < ranges.length; i += 2) {
@@ -64,7 +68,7 @@ function fit() {
 
 export function draw(again) {
   if (!canvas.parentElement.clientWidth) return;
-  const state = [measure, isDark(), canvas.parentElement.clientWidth, values?.version, nodes.map(node => node.id + silent.has(node.id) + node.slots.join()).join('|'),
+  const state = [measure, isDark(), canvas.parentElement.clientWidth, values?.version, nodes.map(node => node.id + node.state + node.slots.join()).join('|'),
     moves.map(move => move.target + move.slots.join()).join('|')].join(';');
   if (state !== drawn || again) {
     drawn = state;
@@ -78,21 +82,22 @@ export function draw(again) {
 function paint() {
   const context = canvas.getContext('2d');
   const style = getComputedStyle(canvas);
-  const free = style.getPropertyValue('--free');
-  const lost = style.getPropertyValue('--bad');
+  const hatching = [style.getPropertyValue('--bad'), style.getPropertyValue('--bad-back')];
   const gap = cell > 3 ? 1 : 0;
   const highest = values ? Math.max(...values.slots) : 0;
   context.clearRect(0, 0, canvas.width, canvas.height);
   for (let slot = 0; slot < SLOTS; slot++) {
     const column = slot % columns;
     const line = Math.floor(slot / columns);
-    if (measure !== 'owner') {
+    context.globalAlpha = 1;
+    if (isLost(slot)) {
+      context.fillStyle = hatching[(column + line) % 6 < 4 ? 0 : 1];
+    } else if (measure !== 'owner') {
       context.fillStyle = heat(values ? values.slots[slot] : 0, highest);
     } else {
       const moving = targets[slot] && (column + line) % 2;
-      const owner = moving ? targets[slot] : owners[slot];
-      const hatched = (!owner || silent.has(owner)) && (column + line) % 6 < 2;
-      context.fillStyle = hatched ? lost : owner ? colour(owner) : free;
+      context.globalAlpha = SERVING.has(states.get(owners[slot])) ? 1 : 0.35;
+      context.fillStyle = colour(moving ? targets[slot] : owners[slot]);
     }
     context.fillRect(column * cell, line * cell, cell - gap, cell - gap);
   }
@@ -106,18 +111,17 @@ function heat(value, highest) {
 }
 
 function legend() {
-  const items = [];
+  const lost = lostRanges();
+  const items = lost.length ? [make('span', {class: 'bad lost'}, make('i', {class: 'swatch'}), lostText(lost))] : [];
   if (measure === 'owner') {
-    const primaries = nodes.filter(node => node.slotCount);
+    const primaries = nodes.filter(node => node.slotCount && node.state !== 'down');
     if (primaries.length <= OWNERS_LISTED) {
       for (const node of primaries) {
-        items.push(swatch(colour(node.id), `${node.address} · ${count(node.slotCount)}`, silent.has(node.id)));
+        items.push(swatch(colour(node.id), `${node.address} · ${count(node.slotCount)}${SERVING.has(node.state) ? '' : ', not served'}`));
       }
     } else {
       items.push(make('span', {}, `${count(primaries.length)} owners; point at a slot to see its owner`));
     }
-    const free = SLOTS - primaries.reduce((sum, node) => sum + node.slotCount, 0);
-    if (free > 0) items.push(swatch('var(--free)', `without an owner · ${count(free)}`, true));
     for (const move of moves) {
       items.push(make('span', {class: 'moving'}, `${plural(size(move.slots), 'slot moves', 'slots move')} to ${names.get(move.target) ?? move.target}`));
     }
@@ -133,11 +137,26 @@ function legend() {
   find('slot-legend').replaceChildren(...items);
 }
 
-/** @param lost whether nobody serves these slots */
-function swatch(colour, text, lost) {
+function swatch(colour, text) {
   const square = make('i', {class: 'swatch'});
-  square.style.background = lost ? `repeating-linear-gradient(135deg, var(--bad) 0 2px, ${colour} 2px 5px)` : colour;
-  return make('span', {class: lost ? 'bad' : null}, square, lost ? `${text}, not served` : text);
+  square.style.background = colour;
+  return make('span', {}, square, text);
+}
+
+/** The first and the last slot of each range of lost slots. */
+function lostRanges() {
+  const ranges = [];
+  for (let slot = 0; slot < SLOTS; slot++) {
+    if (!isLost(slot)) continue;
+    if (ranges.at(-1)?.[1] === slot - 1) ranges.at(-1)[1] = slot;
+    else ranges.push([slot, slot]);
+  }
+  return ranges;
+}
+
+function lostText(ranges) {
+  const listed = ranges.slice(0, RANGES_LISTED).map(([first, last]) => first === last ? first : `${first}-${last}`).join(' ');
+  return `${plural(size(ranges.flat()), 'slot is', 'slots are')} lost: ${listed}${ranges.length > RANGES_LISTED ? ' …' : ''}`;
 }
 
 const size = ranges => ranges.reduce((sum, end, i) => i % 2 ? sum + end - ranges[i - 1] + 1 : sum, 0);
@@ -151,7 +170,7 @@ function readout() {
   const owner = names.get(owners[pointed]) ?? 'no owner';
   const target = targets[pointed] ? `, moving to ${names.get(targets[pointed]) ?? targets[pointed]}` : '';
   const value = values ? ` · ${MEASURES[measure](values.slots[pointed])}` : '';
-  say(find('slot-readout'), `Slot ${pointed} · ${owner}${target}${value}`);
+  say(find('slot-readout'), `Slot ${pointed} · ${owner}${isLost(pointed) ? ', lost' : ''}${target}${value}`);
 }
 
 async function refresh() {

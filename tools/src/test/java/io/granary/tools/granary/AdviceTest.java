@@ -1,0 +1,107 @@
+package io.granary.tools.granary;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** An operator does what the first line of {@code status} says, and the problem is gone. */
+@Timeout(300)
+class AdviceTest extends EmbeddedStories {
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final String KEY_OF_SLOT_0 = "06S";
+    private static final String KEY_OF_LAST_PRIMARY = "a";
+
+    /** Waits until the first line has these words, and returns it. */
+    private String advice(String words) {
+        return await().atMost(TIMEOUT).until(() -> Run.of("status", cluster.node(0).address()).firstLine(), line -> line.contains(words));
+    }
+
+    private void awaitValue(int node, String key) {
+        await().atMost(TIMEOUT).ignoreExceptions().until(() -> tell(node, "GET", key).equals("value"));
+    }
+
+    @Test
+    void severalProblemsAreSolvedOneAfterTheOther() throws IOException {
+        cluster = EmbeddedCluster.start(2);
+        tell(1, "SET", KEY_OF_LAST_PRIMARY, "value");
+        tell(1, "FLUSHALL");
+        tell(0, "CLUSTER", "SETSLOT", 10, "MIGRATING", id(1));
+        Path blocked = Files.createDirectories(cluster.directory().resolve(cluster.node(0).port() + "/dump.rdb"));
+        tell(0, "CONFIG", "SET", "save", "3600 1");
+        tell(0, "BGSAVE");
+        await().atMost(TIMEOUT).until(() -> tell(0, "INFO", "persistence").contains("rdb_last_bgsave_status:err"));
+
+        Run.following(advice("FLUSHALL"));
+        assertThat(tell(1, "GET", KEY_OF_LAST_PRIMARY)).isEqualTo("value");
+
+        assertThatThrownBy(() -> tell(0, "SET", KEY_OF_SLOT_0, "value")).hasMessageStartingWith("MISCONF");
+        Files.delete(blocked);
+        Run.following(advice("could not save"));
+
+        Run.following(advice("left open") + " --yes");
+        assertThat(tell(0, "SET", KEY_OF_SLOT_0, "value")).isEqualTo("OK");
+        Run.expecting(0, "check", cluster.node(0).address());
+    }
+
+    @Test
+    void aFullPrimaryAcceptsWritesAgain() throws IOException {
+        cluster = EmbeddedCluster.start(2);
+        // the first primary owns the slots of these keys
+        for (String key : new String[] {KEY_OF_SLOT_0, "b", "c", "f"}) {
+            tell(0, "SET", key, "x".repeat(2_000_000));
+        }
+        Run.expecting(0, "call", cluster.node(0).address(), "CONFIG", "SET", "maxmemory", "7mb");
+        assertThatThrownBy(() -> tell(0, "SET", KEY_OF_SLOT_0, "value")).hasMessageStartingWith("OOM");
+
+        String both = advice("memory is full");
+        Run.following(both.substring(0, both.indexOf("; if this does not help")));
+        await().atMost(TIMEOUT).until(() -> Run.of("check", cluster.node(0).address()).code() == 0);
+
+        Run.expecting(0, "call", cluster.node(0).address(), "CONFIG", "SET", "maxmemory", "2mb");
+        Run.following(advice("memory is full"));
+        Run.expecting(0, "check", cluster.node(0).address());
+    }
+
+    @Test
+    @Tag("system")
+    void aLostShardIsServedAgainByBothNodesOrByItsReplica() throws IOException {
+        cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-replica-no-failover", "yes");
+        EmbeddedNode primary = cluster.node(2);
+        EmbeddedNode replica = cluster.nodes().stream().filter(node -> primary.id().equals(node.view().myself().primary()))
+                .findFirst().orElseThrow();
+        int second = cluster.nodes().indexOf(replica);
+        tell(2, "SET", KEY_OF_LAST_PRIMARY, "value");
+        await().atMost(TIMEOUT).until(() -> tell(second, "DBSIZE").equals("1"));
+        tell(2, "SAVE");
+        tell(second, "SAVE");
+
+        replica.stop();
+        primary.stop();
+        assertThat(advice("No client is served")).endsWith("; start " + primary.address() + " and " + replica.address());
+        primary.start();
+        replica.start();
+        awaitValue(2, KEY_OF_LAST_PRIMARY);
+        cluster.awaitOk();
+
+        replica.stop();
+        primary.stop();
+        replica.start();
+        Run.following(advice(" --force"));
+        awaitValue(second, KEY_OF_LAST_PRIMARY);
+
+        assertThat(advice("All slots are served")).endsWith("start " + primary.address());
+        primary.start();
+        cluster.awaitOk();
+    }
+}
