@@ -218,7 +218,7 @@ public final class GroupGuard {
         return used + reservedBytes > most && used + unusedReserves() > most;
     }
 
-    private long unusedReserves() {
+    long unusedReserves() {
         long sum = 0;
         for (int number = MemoryGroups.DEFAULT; number < MemoryGroups.NUMBERS; number++) {
             MemoryGroup group = groups.withNumber(number);

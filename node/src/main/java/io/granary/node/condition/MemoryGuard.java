@@ -40,6 +40,9 @@ public final class MemoryGuard {
     /** The part of {@code maxmemory} by which blessed keys may exceed it. */
     private static final long BLESSED_DIVISOR = 4;
 
+    /** The part of {@code maxmemory} that {@link #hasRoomFor} leaves to the writes of clients. */
+    private static final long SPARE_DIVISOR = 32;
+
     private final Keyspace keyspace;
     private final NodeCondition condition;
     private final Clock clock;
@@ -136,6 +139,12 @@ public final class MemoryGuard {
             return groups.roomLeft(nowMs);
         }
         return !exceeded() || makeRoom(nowMs) || eviction.leftOnlyBlessed() && toleratesBlessed();
+    }
+
+    /** Whether so many further bytes fit without an eviction, and leave some room for the writes of clients. */
+    public boolean hasRoomFor(long bytes) {
+        long most = effectiveLimit();
+        return most == 0 || keyspace.usedMemory() + groups.unusedReserves() + bytes <= dataBytesMax() - most / SPARE_DIVISOR;
     }
 
     private boolean makeRoom(long nowMs) {

@@ -6,6 +6,7 @@ import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.packed.IntegerText;
+import java.util.function.LongPredicate;
 
 /**
  * The number of keys that the source of a slot migration announces before each slot. The target makes room for them in the slot's
@@ -15,18 +16,24 @@ final class ExpectedKeys {
 
     private static final int SLOT = 3;
     private static final int COUNT = 4;
+    /** What a key takes in a table, at most. */
+    private static final int TABLE_BYTES = 32;
 
     /** The most keys in all for which room is made in advance, whatever the source announces: some 30 MB. */
     private long left = 4 << 20;
 
-    /** Takes {@code CLUSTER SYNCSLOTS KEYS slot count}. */
-    void take(Request told, SlotSet slots, Keyspace keyspace) throws StreamException {
+    /**
+     * Takes {@code CLUSTER SYNCSLOTS KEYS slot count}.
+     *
+     * @param fits whether the node has room for so many bytes
+     */
+    void take(Request told, SlotSet slots, Keyspace keyspace, LongPredicate fits) throws StreamException {
         int slot = SlotRanges.among(slots, told, SLOT);
         long count = count(told);
         if (slot < 0 || count < 0) {
             throw StreamException.unreadable("the number of keys of a slot that does not belong here");
         }
-        long room = Math.min(count, left);
+        long room = fits.test(Math.min(count, left) * TABLE_BYTES) ? Math.min(count, left) : 0;
         left -= room;
         StripeLock lock = keyspace.lock(slot);
         lock.lock();

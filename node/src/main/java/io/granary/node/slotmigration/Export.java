@@ -65,6 +65,9 @@ final class Export implements Runnable {
      */
     private static final long BEGIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
+    /** How long the target may take to tell why it has closed the connection. */
+    private static final int REASON_MS_MAX = 2000;
+
     private final MigrationServices services;
     private final HandOverSteps steps;
     private final MigrationSettings settings;
@@ -73,6 +76,8 @@ final class Export implements Runnable {
     private final MigrationJob job;
 
     private long lifeShownNanos;
+    /** Whether the connection had ended before this thread closed it. */
+    private boolean hungUp;
     private volatile @Nullable NodeConnection connection;
     private volatile @Nullable End givenUp;
     /** When it was given up; only valid if it was. */
@@ -156,12 +161,18 @@ final class Export implements Runnable {
         } catch (Exception | Error failure) {
             failed(failure);
         } finally {
-            services.condition().delays().release(job.name());
-            job.writesGoOn(services.clock().nanos());
+            releaseWrites();
         }
     }
 
+    private void releaseWrites() {
+        services.condition().delays().release(job.name());
+        job.writesGoOn(services.clock().nanos());
+    }
+
     private void failed(Throwable cause) {
+        // writes must not wait while the target is asked for its reason
+        releaseWrites();
         switch (cause) {
             case GivenUp given -> end(given.end);
             case HandOverSteps.Refused refused -> end(new End(JobState.FAILED, refused.text()));
@@ -198,11 +209,29 @@ final class Export implements Runnable {
         }
     }
 
-    private static String lost(IOException failure) {
-        return failure instanceof NodeConnection.Refusal
-                ? "The target refuses: " + failure.getMessage()
+    private String lost(IOException failure) {
+        String refusal = failure instanceof NodeConnection.Refusal ? failure.getMessage()
+                : hungUp && givenUp == null ? reasonOfTarget() : null;
+        return refusal != null ? "The target refuses: " + refusal
                 : "Connection lost to target (" + failure.getMessage()
                         + "). Check CLUSTER GETSLOTMIGRATIONS on the target node for more information.";
+    }
+
+    /**
+     * Why the target has closed the connection; null if it does not tell. An error on that connection could be lost, because the target
+     * closes it while data still arrives.
+     */
+    private @Nullable String reasonOfTarget() {
+        NodeView target = steps.view().node(job.plan().target());
+        if (target == null) {
+            return null;
+        }
+        try (NodeConnection asking = services.nodes().open(target)) {
+            String status = asking.order(REASON_MS_MAX, "CLUSTER", "SYNCSLOTS", "STATUS", "NAME", job.name());
+            return status.startsWith(SlotMigrations.FAILED) ? status.substring(SlotMigrations.FAILED.length()) : null;
+        } catch (IOException _) {
+            return null;   // the lost connection is the reason then
+        }
     }
 
     private void reach(JobState state) throws GivenUp {
@@ -239,6 +268,7 @@ final class Export implements Runnable {
             try {
                 stream(open, outflow);
             } finally {
+                hungUp = !open.isOpen();
                 services.propagation().leave(outflow, services.keyspace());
                 outflow.close();
                 job.waiting(0);

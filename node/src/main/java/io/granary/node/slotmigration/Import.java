@@ -37,6 +37,7 @@ final class Import implements StreamSource {
     private static final long DISK_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
     static final String CONNECTION_LOST = "Connection lost to source";
     private static final String OUT_OF_MEMORY = "Ran out of memory (OOM) during slot import";
+    private static final String NO_ROOM = OUT_OF_MEMORY + ": the keys do not fit into maxmemory. Raise it, or move fewer slots";
     /** The commands without keys that the stream may contain. */
     private static final Set<String> ADMITTED = Set.of("MULTI", "EXEC", "SELECT", StandaloneDatabases.SELECT);
     private static final long ASK_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
@@ -53,6 +54,9 @@ final class Import implements StreamSource {
     private final MigrationJob job;
     private final ExpectedKeys expected = new ExpectedKeys();
     private final RecordImporter arriving;
+
+    /** Whether the stream has changed a key. Empty slots need no room. Used on the connection's event loop. */
+    private boolean changed;
 
     // Changed with the monitor held.
     private volatile Phase phase = Phase.PREPARING;
@@ -148,8 +152,8 @@ final class Import implements StreamSource {
     @Override
     public boolean takes() {
         heardNanos = services.clock().nanos();
-        if (!services.memory().roomLeft(services.clock().unixMs())) {
-            fail(OUT_OF_MEMORY);
+        if (changed && !services.memory().hasRoomFor(0)) {
+            fail(NO_ROOM);
         }
         return phase == Phase.RECEIVING;
     }
@@ -168,6 +172,7 @@ final class Import implements StreamSource {
 
     @Override
     public boolean admits(Command<?> command, int slot) {
+        changed |= slot >= 0;
         return slot >= 0
                 ? command.is(CommandFlag.WRITE) && job.slots().contains(slot)
                 : ADMITTED.contains(command.name());
@@ -192,11 +197,12 @@ final class Import implements StreamSource {
     public long asked(Request request) throws StreamException {
         try {
             if (request.is(2, "RECORDS")) {
+                requireRoom(request.length(request.count() - 1));
                 long nowMs = services.clock().unixMs();
                 return arriving.take(request, new LastUse(services.memory().policy(), settings.decayMinutes(), nowMs));
             }
             if (request.is(2, "KEYS")) {
-                expected.take(request, job.slots(), services.keyspace());
+                expected.take(request, job.slots(), services.keyspace(), services.memory()::hasRoomFor);
                 return 0;
             }
         } catch (MemoryExhaustedException _) {
@@ -220,6 +226,14 @@ final class Import implements StreamSource {
             throw StreamException.unreadable("an unknown question");
         }
         return 0;
+    }
+
+    /** The migration fails before this node would evict its own keys for those that arrive. */
+    private void requireRoom(long bytes) throws StreamException {
+        if (!services.memory().hasRoomFor(bytes)) {
+            fail(NO_ROOM);
+            throw StreamException.superseded();
+        }
     }
 
     @Override
@@ -362,6 +376,7 @@ final class Import implements StreamSource {
             failure = why;
             uncleaned = true;
         }
+        job.explain(why);
         job.reach(JobState.CLEANING_UP, services.clock().unixMs());
         cleanUpWhenSafe();
     }

@@ -92,9 +92,14 @@ final class MigrationJob {
         return state;
     }
 
-    /** Why the job has ended; empty if there is nothing to say. */
+    /** Why the job ends or has ended; empty if there is nothing to say. */
     String message() {
         return message;
+    }
+
+    /** Tells why the job will end, while it still cleans up. */
+    void explain(String why) {
+        message = why;
     }
 
     /** The most bytes that have waited to be sent at a time: {@code cow_size}. */

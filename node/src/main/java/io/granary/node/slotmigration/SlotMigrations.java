@@ -23,6 +23,9 @@ public final class SlotMigrations implements AutoCloseable {
     /** How often {@link #tick} is to be called. */
     public static final long PERIOD_MS = 100;
 
+    /** Begins the {@link #status} of an import that has failed. Its reason follows. */
+    static final String FAILED = "FAILED ";
+
     /** The most exports that run at a time; others wait. Each export has its own thread and connection. */
     private static final int EXPORTS_AT_ONCE = 4;
     private static final int IMPORTS_AT_ONCE = 64;
@@ -139,9 +142,11 @@ public final class SlotMigrations implements AutoCloseable {
             }
             try (NodeConnection connection = services.nodes().open(target)) {
                 connection.order("CLUSTER", "SYNCSLOTS", "SUPPORTS");
-            } catch (NodeConnection.Refusal _) {
-                return "ERR Node " + target.id() + " does not support slot migrations from here;"
-                        + " move the slots with CLUSTER SETSLOT and MIGRATE";
+            } catch (NodeConnection.Refusal refusal) {
+                // other codes tell of missing rights, or of a state that will pass
+                return "ERR Node " + target.id() + (refusal.text().startsWith("ERR ")
+                        ? " does not support slot migrations from here; move the slots with CLUSTER SETSLOT and MIGRATE. It answers: "
+                        : " refuses the slot migration: ") + refusal.text();
             } catch (IOException _) {
                 // the job will report the failure
             }
@@ -188,8 +193,13 @@ public final class SlotMigrations implements AutoCloseable {
         return requested;
     }
 
-    /** The answer to another node that asks for the state of an export. */
+    /** The answer to the other node of a migration that asks for its state. */
     String status(String name) {
+        for (MigrationJob job : jobs.all()) {
+            if (job.name().equals(name) && job.operation() == MigrationJob.Operation.IMPORT && !job.message().isEmpty()) {
+                return FAILED + job.message();
+            }
+        }
         if (steps.view().handOvers().grants().stream().anyMatch(grant -> grant.job().equals(name))) {
             return "GRANTED";
         }

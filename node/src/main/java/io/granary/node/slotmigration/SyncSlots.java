@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * KEYS slot n, RECORDS slot unit records, SYNC n, END job       in that stream, see {@link Import}
  * COMMIT SOURCE id SOURCEEPOCH s NAME job EPOCH e SLOTSRANGE a b ...
  *                                                               to the primary of the target's shard: the slots are granted
- * STATUS NAME job                                               to the source: UNKNOWN, RUNNING or GRANTED
+ * STATUS NAME job                                               to the source: UNKNOWN, RUNNING or GRANTED; to the target: FAILED reason
  * IMPORT NAME job SLOTSRANGE a b ..., IMPORTED NAME job         to replicas of the target, in the history
  * </pre>
  *

@@ -32,7 +32,7 @@ class ExpectedKeysTest {
     }
 
     private void tell(Object slot, Object count) throws StreamException {
-        expected.take(Requests.of("CLUSTER", "SYNCSLOTS", "KEYS", slot.toString(), count.toString()), MOVING, keyspace);
+        expected.take(Requests.of("CLUSTER", "SYNCSLOTS", "KEYS", slot.toString(), count.toString()), MOVING, keyspace, _ -> true);
     }
 
     @Test

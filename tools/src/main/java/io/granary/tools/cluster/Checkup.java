@@ -173,10 +173,10 @@ public final class Checkup {
 
     private void hosts(List<NodeReport> owners) {
         Set<String> hosts = new HashSet<>();
-        survey.answering().forEach(node -> hosts.add(node.address().host()));
+        survey.answering().forEach(node -> hosts.add(node.location().host()));
         for (NodeReport primary : owners) {
             List<NodeReport> replicas = survey.replicasOf(primary);
-            boolean together = replicas.stream().allMatch(each -> each.address().host().equals(primary.address().host()));
+            boolean together = replicas.stream().allMatch(each -> each.location().host().equals(primary.location().host()));
             if (hosts.size() > 1 && !replicas.isEmpty() && together) {
                 findings.add(Finding.of(Kind.SAME_HOST, primary,
                         "all replicas of " + primary.address() + " are on its own host"));

@@ -236,6 +236,8 @@ public final class Formation {
                 if (!InfoText.parse(connection.text("CLUSTER", "INFO")).text("cluster_state").equals("ok")) {
                     return false;
                 }
+            } catch (IOException failure) {
+                throw new IOException("node " + node + ": " + NodeReport.reason(failure, access), failure);
             }
         }
         return true;

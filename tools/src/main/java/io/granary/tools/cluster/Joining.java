@@ -91,8 +91,11 @@ public final class Joining {
                 return false;
             }
             dump = links.call(member, "FUNCTION", "DUMP");
-        } catch (ErrorReply _) {
-            return false;
+        } catch (ErrorReply refused) {
+            if (refused.getMessage().startsWith("ERR unknown command")) {
+                return false;
+            }
+            throw new IOException("node " + member.address() + " does not show its functions: " + refused.getMessage(), refused);
         }
         if (!links.require(newcomer, "FUNCTION", "LIST").items().isEmpty()) {
             throw new IOException(newcomer.address() + " has functions of its own; FUNCTION FLUSH removes them");

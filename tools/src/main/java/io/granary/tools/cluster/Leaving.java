@@ -36,7 +36,19 @@ public final class Leaving {
         if (survey.answering().stream().allMatch(node -> node.id().equals(leaver.id()))) {
             return Optional.of(leaver.address() + " is the only node that answers; name another one of the cluster");
         }
-        return Optional.empty();
+        return survey.replicasOf(leaver).stream()
+                .flatMap(replica -> Joining.primaryInNeed(survey, replica).flatMap(primary -> lackOfRoom(replica, primary)).stream())
+                .findFirst();
+    }
+
+    /** A replica that is smaller than its primary's data would evict keys, or refuse writes, as soon as it takes over. */
+    private static Optional<String> lackOfRoom(NodeReport replica, NodeReport primary) {
+        // a full cache is a little above its limit now and then
+        long bytes = primary.maxMemory() == 0 ? primary.limitedBytes() : Math.min(primary.limitedBytes(), primary.maxMemory());
+        return replica.maxMemory() == 0 || bytes <= replica.maxMemory() ? Optional.empty()
+                : Optional.of("the replica " + replica.address() + " would follow " + primary.address() + ", whose data ("
+                        + primary.info().text("used_memory_human") + ") does not fit into its maxmemory ("
+                        + replica.info().text("maxmemory_human") + "). Raise it, or remove this replica first");
     }
 
     /**

@@ -142,19 +142,20 @@ public final class LocalCluster {
 
     /**
      * Starts all nodes that do not run, in parallel, and waits until every node serves clients. The nodes of a cluster
-     * start even if others fail, and {@link #failures} tells why. If a new node fails, none of them is left running, and new nodes do not become
-     * part of the data folder: the next attempt may use other ports.
+     * start even if others fail, and {@link #failures} tells why. If the start of a new cluster fails, its nodes are stopped, and do not
+     * become part of the data folder: the next attempt may use other ports. A node that was a member before is never stopped.
      *
      * @param standaloneServers the number of standalone servers inside the cluster; 0 for as many as before
      * @return the nodes that were started
      */
     public LocalCluster start(Path launcher, int standaloneServers, Deadline deadline) throws IOException {
+        List<LocalNode> members = nodes.stream().filter(node -> node.isMember() && !created.contains(node)).toList();
         Map<LocalNode, Process> started = new LinkedHashMap<>();
         try {
             start(launcher, SharedPorts.choose(nodes, standaloneServers), deadline, started);
             return new LocalCluster(data, List.copyOf(started.keySet()));
         } catch (IOException | RuntimeException failure) {
-            new LocalCluster(data, List.copyOf(started.keySet())).stopAfter(failure);
+            new LocalCluster(data, started.keySet().stream().filter(node -> !members.contains(node)).toList()).stopAfter(failure);
             for (LocalNode node : created) {
                 Files.deleteIfExists(node.configuration());
             }

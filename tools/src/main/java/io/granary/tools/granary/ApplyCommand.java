@@ -57,6 +57,7 @@ final class ApplyCommand implements Callable<Integer> {
         Map<String, Object> facts = verb.facts(survey, leftovers, rest);
         facts.put("slotsDoneBefore", done);
         verb.show(survey, leftovers, rest);
+        verb.requireRoom(survey, rest);
         verb.carryOut(survey, leftovers, rest, facts);
         verb.screen().print(facts);
         return ExitCode.OK;

@@ -20,6 +20,7 @@ import io.granary.tools.plan.Plan;
 import io.granary.tools.plan.PlanFile;
 import io.granary.tools.plan.SlotCosts;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -30,6 +31,9 @@ final class PlanVerb {
 
     private static final int AGREEMENT_MS_MAX = 10_000;
     private static final String GO_ON = "the same command goes on with it";
+    /** The share of {@code maxmemory} that a target may use after a plan. A node itself ends a move a little above this. */
+    private static final double FULL = 0.95;
+    private static final long MB = 1024 * 1024;
 
     private final ClusterOptions options;
     private final MoveStyle style;
@@ -89,6 +93,38 @@ final class PlanVerb {
         if (missing > 0) {
             throw new ClusterUnhealthy(missing + " slots have no owner; granary fix finds them one");
         }
+    }
+
+    /** Requires that each target has room for the keys that it gets. Keys that it gives away do not count, because they may leave later. */
+    void requireRoom(Survey survey, Plan plan) throws IOException {
+        List<NodeReport> limited = survey.primaries().stream()
+                .filter(node -> node.maxMemory() > 0 && plan.moves().stream().anyMatch(move -> move.target().equals(node.id()))).toList();
+        if (limited.isEmpty()) {
+            return;
+        }
+        SlotCosts bytes = census(survey, plan, Measure.MEMORY);
+        List<String> lacks = new ArrayList<>();
+        for (NodeReport target : limited) {
+            long arriving = plan.moves().stream().filter(move -> move.target().equals(target.id()))
+                    .mapToLong(move -> bytes.sum(move.ranges())).sum();
+            double needed = (target.limitedBytes() + arriving) / FULL;
+            if (arriving > 0 && needed > target.maxMemory()) {
+                String raise = "CONFIG SET maxmemory " + (long) Math.ceil(needed / FULL / MB) + "mb --only-node " + target.address();
+                lacks.add(target.address() + " uses " + Table.size(target.limitedBytes()) + " and would get " + Table.size(arriving)
+                        + ", but its maxmemory is " + Table.size(target.maxMemory())
+                        + ". Give it fewer slots, or, if its machine has free memory, run " + survey.command("call", raise));
+            }
+        }
+        if (!lacks.isEmpty()) {
+            throw new IOException("the keys do not fit into the memory of their targets; nothing was changed\n" + String.join("\n", lacks));
+        }
+    }
+
+    /** The costs of the slots of all sources. */
+    private SlotCosts census(Survey survey, Plan plan, Measure measure) throws IOException {
+        List<NodeReport> sources = survey.primaries().stream()
+                .filter(node -> plan.moves().stream().anyMatch(move -> move.source().equals(node.id()))).toList();
+        return new SlotCensus(options.access(), screen::warn).take(sources, measure);
     }
 
     /** Prints the plan for people, together with the steps that come before it. */
@@ -161,10 +197,7 @@ final class PlanVerb {
 
     /** Moves the slots and shows the progress. Returns the result for programs. */
     private Map<String, Object> move(Survey survey, Plan plan) throws IOException {
-        List<NodeReport> sources = survey.primaries().stream()
-                .filter(node -> plan.moves().stream().anyMatch(move -> move.source().equals(node.id()))).toList();
-        SlotCosts keys = new SlotCensus(options.access(), screen::warn).take(sources, Measure.KEYS);
-        PlanRun run = new PlanRun(survey, plan, options.patientAccess(), style, keys);
+        PlanRun run = new PlanRun(survey, plan, options.patientAccess(), style, census(survey, plan, Measure.KEYS));
         double seconds;
         try (ProgressLine line = new ProgressLine(screen, () -> work(run.progress()), GO_ON)) {
             run.run();

@@ -53,7 +53,7 @@ final class RebalanceCommand implements Callable<Integer> {
     private boolean useEmpty;
 
     @Option(names = "--zones",
-            description = "also let replicas exchange their primaries, so that no shard lies in one availability zone")
+            description = "also let replicas exchange their primaries, so that no shard lies in one availability zone or on one host")
     private boolean zones;
 
     @Option(names = "--sample", defaultValue = "5", paramLabel = "SECONDS",
@@ -83,6 +83,7 @@ final class RebalanceCommand implements Callable<Integer> {
                 ? Rebalance.bySlots(holders, thresholdPercent) : Rebalance.byCosts(holders, costs, thresholdPercent);
         verb.show(survey, leftovers, plan);
         show(verb, survey, holders, costs, plan);
+        verb.requireRoom(survey, plan);
         Map<String, Object> facts = verb.facts(survey, leftovers, plan);
         facts.put("by", measure.toString());
         facts.put("nodes", shares(survey, holders, costs, plan));

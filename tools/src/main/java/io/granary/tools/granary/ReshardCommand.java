@@ -67,6 +67,7 @@ final class ReshardCommand implements Callable<Integer> {
         List<Holder> givers = sources.stream().map(source -> holder(source, leftovers)).toList();
         Plan plan = ranges == null ? Reshard.slots(givers, receiver, slots) : rangesPlan(givers, receiver);
         verb.show(survey, leftovers, plan);
+        verb.requireRoom(survey, plan);
         Map<String, Object> facts = verb.facts(survey, leftovers, plan);
         verb.keep(facts, planning);
         if (plan.isEmpty()) {

@@ -9,6 +9,7 @@ import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Formation;
 import io.granary.tools.cluster.LocalCluster;
 import io.granary.tools.cluster.Lockout;
+import io.granary.tools.cluster.Reason;
 import io.granary.tools.cluster.SharedPorts;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.cluster.WayIn;
@@ -121,15 +122,13 @@ final class UpCommand implements Callable<Integer> {
         if (cluster.isResumed()) {
             requireEntrance(cluster, access);
         }
-        boolean formed;
         try {
             requirePassword(cluster);
-            int replicasEach = replicas != null ? replicas : cluster.replicasByDefault();
-            formed = new Formation(cluster.addresses(), replicasEach, access).form(deadline);
-        } catch (IOException | RuntimeException failure) {
-            startedNodes.stopAfter(failure);
-            throw failure;
+        } catch (IOException open) {
+            startedNodes.stopAfter(open);
+            throw open;
         }
+        boolean formed = form(cluster, access, deadline);
         long copied = formed && source != null
                 ? copy.write(Survey.of(cluster.addresses(), access), credentials.access(COPY_MS_MAX),
                         () -> Deadline.inSeconds(timeoutSeconds), screen::warn) : 0;
@@ -191,9 +190,22 @@ final class UpCommand implements Callable<Integer> {
             throw new IOException(lockout.get().advice(Suggestion.of("up", "--rescue") + data.option()));
         }
         if (!cluster.failures().isEmpty()) {
-            throw new ClusterUnhealthy(String.join("\n", cluster.failures()) + "\nThe other nodes run. "
-                    + Survey.spreadingFrom(cluster.addresses(), access).service().text());
+            throw othersRun(String.join("\n", cluster.failures()), cluster, access);
         }
+    }
+
+    /** If a node fails meanwhile, the others go on: they may serve clients already, or have the last copy of a shard. */
+    private boolean form(LocalCluster cluster, Access access, Deadline deadline) throws ClusterUnhealthy {
+        try {
+            return new Formation(cluster.addresses(), replicas != null ? replicas : cluster.replicasByDefault(), access).form(deadline);
+        } catch (IOException failure) {
+            throw othersRun(Reason.of(failure), cluster, access);
+        }
+    }
+
+    private static ClusterUnhealthy othersRun(String failure, LocalCluster cluster, Access access) {
+        Survey survey = Survey.spreadingFrom(cluster.addresses(), access);
+        return new ClusterUnhealthy(failure + (survey.answering().isEmpty() ? "" : "\nThe other nodes run. " + survey.service().text()));
     }
 
     /** Requires that the nodes have a password if the user has given one. */

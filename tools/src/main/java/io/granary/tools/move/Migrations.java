@@ -27,8 +27,10 @@ final class Migrations implements Way {
 
     private static final int KEYS_AT_ONCE = 250_000;
     private static final int TRIES = 3;
+    /** Marks the failure that a further try would meet again. */
+    private static final String OUT_OF_MEMORY = "(OOM)";
     private static final int LEAST_WAIT_MS = 5;
-    private static final int MOST_WAIT_MS = 200;
+    private static final int MOST_WAIT_MS = 20;
 
     private final Access access;
     private final SlotCosts keys;
@@ -96,6 +98,9 @@ final class Migrations implements Way {
             }
             if (done) {
                 return;
+            }
+            if (outcome.contains(OUT_OF_MEMORY)) {
+                throw new IOException(outcome);
             }
         }
         throw new IOException("moving " + slots + " to " + target.address() + " failed " + TRIES + " times; " + outcome);

@@ -62,6 +62,10 @@ class LocalClusterTest {
 
         assertThat(cluster.stop(Deadline.inSeconds(30))).isEqualTo(NODES);
         assertThat(cluster.stop(Deadline.inSeconds(30))).isZero();
+        try (ServerSocket _ = new ServerSocket(cluster.lastPort(), 50, InetAddress.getLoopbackAddress())) {
+            assertThatThrownBy(this::up).hasMessageContaining("is taken");
+            assertThat(cluster.nodes().getFirst().process()).as("a member goes on although another one cannot start").isPresent();
+        }
         up();
         assertThat(ids()).isEqualTo(ids);
 

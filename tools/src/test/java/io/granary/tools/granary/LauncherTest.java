@@ -1,10 +1,12 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.common.util.concurrent.Futures;
 import io.granary.node.embedded.NodePorts;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
@@ -12,6 +14,7 @@ import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
+import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.docs.TestDistribution;
 import java.io.IOException;
@@ -20,9 +23,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -116,6 +121,33 @@ class LauncherTest {
         } finally {
             json("down");
         }
+    }
+
+    @Test
+    @Tag("system")
+    void aStartedReplicaGoesOnIfItsPrimaryDiesMeanwhile() throws IOException {
+        int primary = NodePorts.next(2);
+        try {
+            assertThat(json("up", "--nodes", "2", "--replicas", "1", "--port", Integer.toString(primary)).path("ok").asBoolean()).isTrue();
+            // the replica waits for its copy, and the command waits for the replica
+            ask(primary, "CONFIG", "SET", "repl-diskless-sync-delay", 600);
+            kill(primary + 1);
+            FutureTask<JsonNode> up = new FutureTask<>(() -> json("up"));
+            Thread.startVirtualThread(up);
+            await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> ask(primary, "INFO", "replication").contains("state=wait_bgsave"));
+            kill(primary);
+
+            assertThat(Futures.getUnchecked(up).path("problem").asText()).contains("127.0.0.1:" + primary, "The other nodes run");
+            assertThat(ask(primary + 1, "PING")).isEqualTo("PONG");
+        } finally {
+            json("down");
+        }
+    }
+
+    private static void kill(int port) throws IOException {
+        ProcessHandle process = ProcessHandle.of(InfoText.parse(ask(port, "INFO", "server")).number("process_id")).orElseThrow();
+        process.destroyForcibly();
+        await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> !process.isAlive());
     }
 
     @Test

@@ -163,6 +163,18 @@ class MembershipVerbsTest {
     }
 
     @Test
+    void aReplicaGetsNoPrimaryThatIsTooLargeForIt() throws IOException {
+        try (EmbeddedCluster fresh = EmbeddedCluster.unformed(2)) {
+            String empty = fresh.node(0).address();
+            Run.expecting(0, "add-node", empty, any);
+            Run.expecting(0, "add-node", fresh.node(1).address(), any, "--replica", "--primary-id", empty);
+            tell(fresh.node(1), "CONFIG", "SET", "maxmemory", "1");
+
+            assertThat(Run.expecting(1, "del-node", any, empty).err()).contains("does not fit into its maxmemory", "nothing was changed");
+        }
+    }
+
+    @Test
     void aHostMayBeGivenByName() throws IOException {
         String seed = "localhost:" + cluster.node(0).port();
         EmbeddedNode replica = cluster.node(3);

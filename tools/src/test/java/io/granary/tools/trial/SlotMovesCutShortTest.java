@@ -139,12 +139,13 @@ class SlotMovesCutShortTest extends MovingSlots {
         for (String key : keys("large:", 40, slot -> slot <= 1000)) {
             source.call("SET", key, value);
         }
-        target.call("CONFIG", "SET", "maxmemory", "5mb");
+        target.call("CONFIG", "SET", "maxmemory", "5mb", "maxmemory-policy", "allkeys-lru");
         source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 1000, "NODE", id(1));
         awaitState(source, "failed");
         awaitState(target, "failed");
         assertThat(keysIn(target, 0, 1000)).isZero();
         assertThat(jobs(target).getFirst().get("message")).contains("OOM");
+        assertThat(jobs(source).getFirst().get("message")).isEqualTo("The target refuses: " + jobs(target).getFirst().get("message"));
         assertThat(target.text("GET", own)).isEqualTo("1");
         assertThat(source.text("DBSIZE")).isEqualTo("40");
     }

@@ -45,6 +45,7 @@ public final class LoadBalancer implements NodeFeature {
     private static final long MOVE_MS_LEAST = 30_000;
     private static final String SUBJECT = "the balance of the load";
     private static final String CPU = "cpu-usec";
+    private static final String LIMIT = "maxmemory:";
     private static final String MEMORY = "memory-bytes";
 
     private final Supplier<@Nullable ClusterView> view;
@@ -72,6 +73,7 @@ public final class LoadBalancer implements NodeFeature {
         private @Nullable Move ordered;
         private long orderedNanos;
         private String loggedReason = "";
+        private String loggedFailure = "";
 
         Watch(ClusterView seen) {
             this.seen = seen;
@@ -126,9 +128,14 @@ public final class LoadBalancer implements NodeFeature {
     private void turn(Watch watch, ClusterView now) {
         try {
             balance(watch, now);
+            watch.loggedFailure = "";
         } catch (IOException failure) {
             watch.measures = false;
-            log.verbose("Balancing: the load cannot be measured: " + failure.getMessage());
+            String reason = String.valueOf(failure.getMessage());
+            if (!reason.equals(watch.loggedFailure)) {
+                watch.loggedFailure = reason;
+                log.notice("Balancing: the load cannot be measured: " + reason);
+            }
         } catch (RuntimeException | Error fault) {
             watch.measures = false;
             // the event loops of a node that stops reject new connections
@@ -213,7 +220,7 @@ public final class LoadBalancer implements NodeFeature {
             try (NodeConnection connection = nodes.open(node)) {
                 read(connection.ask(RequestEncoder.encode("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", Integer.toString(Slot.COUNT - 1))),
                         slots, watch);
-                long limit = maxMemory(connection.ask(RequestEncoder.encode("CONFIG", "GET", "maxmemory")));
+                long limit = maxMemory(connection.order("INFO", "memory"));
                 long[] used = new long[1];
                 slots.forEach(slot -> {
                     used[0] += watch.bytes[slot];
@@ -221,6 +228,8 @@ public final class LoadBalancer implements NodeFeature {
                 });
                 long room = limit == 0 ? Long.MAX_VALUE : (long) (limit * FULL) - used[0];
                 all.add(new Primary(node.id().hex(), node.address(), slots, room));
+            } catch (IOException failure) {
+                throw new IOException(node.address() + ": " + failure.getMessage(), failure);
             }
         }
         if (watch.measures) {
@@ -260,8 +269,9 @@ public final class LoadBalancer implements NodeFeature {
         }
     }
 
-    private static long maxMemory(Frame setting) {
-        return setting.isError() || setting.items().size() < 2 ? 0 : Long.parseLong(setting.items().get(1).text());
+    private static long maxMemory(String info) throws IOException {
+        return info.lines().filter(line -> line.startsWith(LIMIT)).mapToLong(line -> Long.parseLong(line.substring(LIMIT.length())))
+                .findFirst().orElseThrow(() -> new IOException("INFO does not tell maxmemory"));
     }
 
     private void order(Move move, ClusterView now) throws IOException {
