@@ -24,6 +24,7 @@ import io.granary.node.metrics.Rates;
 import io.granary.node.metrics.SlotStatistics;
 import io.granary.node.metrics.Statistics;
 import io.granary.node.network.EventLoops;
+import io.granary.node.network.WaitProbe;
 import io.granary.node.prometheus.MetricsPage;
 import io.granary.node.scripting.ScriptFigures;
 import io.granary.node.snapshot.Demand;
@@ -56,6 +57,7 @@ final class Observability {
     private final Statistics statistics;
     private final SlotStatistics slotStatistics;
     private final Rates rates;
+    private final WaitProbe waits;
     private final MemoryFigures memory;
     private final Info info;
     private final List<Info> standaloneInfo;
@@ -76,6 +78,7 @@ final class Observability {
         statistics = new Statistics(loops.statistics());
         slotStatistics = new SlotStatistics(loops.slotCounts());
         rates = new Rates(statistics, base.clock());
+        waits = new WaitProbe(loops, base.clock());
         memory = new MemoryFigures(
                 storage.keyspace(), storage.memory(), clients.registry(), storage.history(),
                 base.configuration().number("repl-backlog-size"), rates);
@@ -149,8 +152,8 @@ final class Observability {
             }
 
             @Override
-            public long commandsPerSecond() {
-                return node.get().rates.commandsPerSecond();
+            public long waitNanos() {
+                return node.get().waits.waitNanos();
             }
         };
     }

@@ -6,6 +6,6 @@ public interface Demand {
     /** How many commands the node has run. */
     long commands();
 
-    /** How many commands per second the node has run recently. */
-    long commandsPerSecond();
+    /** How long a request would have waited for its event loop at the time of the previous call. */
+    long waitNanos();
 }

@@ -6,7 +6,8 @@ import java.util.function.LongConsumer;
 
 /**
  * Slows a snapshot down so that clients come first. The snapshot thread works in turns. While the node serves clients, the turns
- * are short, and the thread rests after each turn for as long as the turn took, or several times as long.
+ * are short, and the thread rests after each turn for as long as the turn took. A slot migration rests only while clients
+ * suffer ({@link Restraint}).
  *
  * <p><b>Why the thread rests.</b> An event loop and a snapshot thread may share a core. If the snapshot thread never rests, the
  * kernel lets it run for some milliseconds at a time, and each command may have to wait that long. If it gives up the core
@@ -24,10 +25,7 @@ public final class Pace {
         /** A file, or a snapshot for replicas. */
         SNAPSHOT(12 * 1024, TimeUnit.MICROSECONDS.toNanos(120), TimeUnit.MICROSECONDS.toNanos(300)),
 
-        /**
-         * A slot migration. The target spends more time on the records than this node, and perhaps on the same cores
-         * ({@link Restraint}). The turns are long, because each turn moves clients and event loops away from their cores.
-         */
+        /** A slot migration. The turns are long, because each turn moves clients and event loops away from their cores. */
         MOVE(512 * 1024, TimeUnit.MILLISECONDS.toNanos(2), TimeUnit.MILLISECONDS.toNanos(48));
 
         /** The maximum size of a turn, in bytes. */
@@ -77,7 +75,7 @@ public final class Pace {
         this.purpose = purpose;
         servedSoFar = demand.commands();
         turnNanos = clock.nanos();
-        restraint = new Restraint(demand.commandsPerSecond(), turnNanos, servedSoFar);
+        restraint = new Restraint(turnNanos, servedSoFar);
         servedNanos = turnNanos - SERVING_NANOS;
     }
 
@@ -99,8 +97,8 @@ public final class Pace {
         tookNanos = UNTOLD;
         measure(took);
         if (serving) {
-            double nanos = purpose == Purpose.MOVE ? Math.min(took, worthNanos) * restraint.rests(now, count) : took;
-            sleep.accept(Math.min((long) nanos, purpose.restNanosMax));
+            long nanos = purpose == Purpose.MOVE ? Math.min(took, worthNanos) * restraint.rests(now, count, demand.waitNanos()) : took;
+            sleep.accept(Math.min(nanos, purpose.restNanosMax));
         }
         turnNanos = clock.nanos();
         return serving ? bytes : purpose.turnBytesMax;

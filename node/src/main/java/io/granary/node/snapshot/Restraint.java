@@ -3,58 +3,51 @@ package io.granary.node.snapshot;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Calculates how long a slot migration rests after a turn, as a multiple of the turn's duration, so that clients keep most of their
- * former throughput.
+ * Calculates how long a slot migration rests after a turn, as a multiple of the turn's duration. It rests only while clients suffer.
  *
- * <p>The effect of a turn on clients depends on the machine. There is none if some cores are idle. If all cores are busy, the work
- * of the receiver also slows clients down, and so does each switch between threads. So the effect is measured. If the node serves
- * less than {@value #LEAST} of the former throughput, the rests become longer. If it serves more than {@value #ENOUGH}, they become
- * shorter. The throughput also falls if clients simply send less or if other programs need the machine, so the multiple has limits.
+ * <p>The effect of a turn on clients depends on the machine. There is none if some cores are idle. So the effect is measured: after each
+ * turn, the node tells how long a request waits for its event loop. Clients suffer if this wait is long on average, and if they are there
+ * to notice it. The commands per second times the wait give the number of requests that wait at a time (Little's law). For a tool that
+ * polls an idle node, this number is near 0. For a single client that sends one request after the other, it is near 1.
+ *
+ * <p>Clients also wait if they saturate the node themselves, or if other programs need the machine. So the multiple has a limit.
  */
 final class Restraint {
 
-    static final double LEAST = 0.78;
-    static final double ENOUGH = 0.86;
+    private static final long TOLERABLE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final double WAITING_REQUESTS_LEAST = 0.5;
+    private static final int RESTS_MOST = 8;
+    private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private static final double RESTS_AT_FIRST = 16;
-    private static final double RESTS_LEAST = 2;
-    private static final double RESTS_MOST = 24;
-    private static final double STEP = 1.2;
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private int rests;
+    private long periodBeganNanos;
+    private long servedBefore;
+    private long waitsNanos;
+    private int waits;
 
-    /**
-     * The least commands per second for which the throughput is measured. With fewer commands, their number between two
-     * measurements depends too much on chance.
-     */
-    private static final long TELLING_RATE = 1000;
-
-    private final long calmRate;
-    private double rests = RESTS_AT_FIRST;
-    private long lookedNanos;
-    private long served;
-
-    /**
-     * @param calmRate the commands per second before the migration
-     * @param served the number of commands so far
-     */
-    Restraint(long calmRate, long nowNanos, long served) {
-        this.calmRate = calmRate;
-        this.lookedNanos = nowNanos;
-        this.served = served;
+    /** @param served the number of commands so far */
+    Restraint(long nowNanos, long served) {
+        periodBeganNanos = nowNanos;
+        servedBefore = served;
     }
 
-    /** The multiple for the turn that has just ended. */
-    double rests(long nowNanos, long servedNow) {
-        long nanos = nowNanos - lookedNanos;
-        if (nanos >= LOOK_NANOS && calmRate >= TELLING_RATE) {
-            double kept = (servedNow - served) * 1e9 / nanos / calmRate;
-            if (kept < LEAST) {
-                rests = Math.min(RESTS_MOST, rests * STEP);
-            } else if (kept > ENOUGH) {
-                rests = Math.max(RESTS_LEAST, rests / STEP);
-            }
-            lookedNanos = nowNanos;
-            served = servedNow;
+    /**
+     * The multiple for the turn that has just ended.
+     *
+     * @param waitNanos how long a request has waited lately
+     */
+    int rests(long nowNanos, long served, long waitNanos) {
+        waitsNanos += waitNanos;
+        waits++;
+        long nanos = nowNanos - periodBeganNanos;
+        if (nanos >= PERIOD_NANOS) {
+            double meanNanos = (double) waitsNanos / waits;
+            boolean suffering = meanNanos > TOLERABLE_NANOS && (served - servedBefore) * meanNanos / nanos >= WAITING_REQUESTS_LEAST;
+            rests = suffering ? Math.clamp(2L * rests, 1, RESTS_MOST) : rests / 2;
+            periodBeganNanos = nowNanos;
+            servedBefore = served;
+            waitsNanos = 0;
+            waits = 0;
         }
         return rests;
     }

@@ -54,7 +54,7 @@ final class Data implements AutoCloseable {
                     }
 
                     @Override
-                    public long commandsPerSecond() {
+                    public long waitNanos() {
                         return 0;
                     }
                 }, new AtomicLong(), configuration);

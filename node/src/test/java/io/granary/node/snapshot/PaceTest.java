@@ -13,6 +13,7 @@ class PaceTest {
     private long nowNanos = 1;
     private long served;
     private long restedNanos;
+    private long waitMicros = 3000;
     private final Clock clock = new Clock() {
         @Override
         public long unixMs() {
@@ -31,8 +32,8 @@ class PaceTest {
         }
 
         @Override
-        public long commandsPerSecond() {
-            return 10_000;
+        public long waitNanos() {
+            return TimeUnit.MICROSECONDS.toNanos(waitMicros);
         }
     };
     private final Pace pace = new Pace(clock, demand, this::sleep, Pace.Purpose.SNAPSHOT);
@@ -79,37 +80,39 @@ class PaceTest {
     }
 
     @Test
-    void aMoveThatTakesTooMuchFromClientsRestsLonger() {
+    void aMoveRestsOnlyWhileClientsWaitLong() {
         Pace move = new Pace(clock, demand, this::sleep, Pace.Purpose.MOVE);
-        long first = second(move, 7_500);
-        assertThat(second(move, 5_000)).isGreaterThan(first);
-        assertThat(second(move, 5_000)).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(900));
+        waitMicros = 300;
+        assertThat(second(move, 100_000)).isZero();
+        waitMicros = 3000;
+        second(move, 300);
+        assertThat(second(move, 300)).isBetween(TimeUnit.MILLISECONDS.toNanos(800), TimeUnit.MILLISECONDS.toNanos(900));
+        waitMicros = 300;
+        second(move, 3000);
+        assertThat(second(move, 3000)).isZero();
     }
 
     @Test
-    void aMoveThatClientsDoNotNoticeHardlyRests() {
-        Pace move = new Pace(clock, demand, this::sleep, Pace.Purpose.MOVE);
-        second(move, 10_000);
-        second(move, 10_000);
-        assertThat(second(move, 10_000)).isLessThan(TimeUnit.MILLISECONDS.toNanos(650));
+    void aMoveDoesNotRestForAToolThatPolls() {
+        assertThat(second(new Pace(clock, demand, this::sleep, Pace.Purpose.MOVE), 100)).isZero();
     }
 
     @Test
-    void whatAMoveWaitsForBehindATurnIsNoReasonToRest() {
+    void whatAMoveWaitsForAfterATurnIsNoReasonToRest() {
         Pace move = new Pace(clock, demand, this::sleep, Pace.Purpose.MOVE);
-        served++;
+        served += 1000;
         nowNanos += TimeUnit.MICROSECONDS.toNanos(50);
         move.turned();
         nowNanos += TimeUnit.MILLISECONDS.toNanos(50);
         move.rest();
-        assertThat(restedNanos).isLessThan(TimeUnit.MILLISECONDS.toNanos(1));
+        assertThat(restedNanos).isEqualTo(TimeUnit.MICROSECONDS.toNanos(50));
     }
 
     @Test
     void aMoveRestsForWhatItsWorkCostsAndNotForHowLongItWasHeldUp() {
         Pace move = new Pace(clock, demand, this::sleep, Pace.Purpose.MOVE);
         for (int i = 0; i < TURNS; i++) {
-            served++;
+            served += 100;
             nowNanos += TimeUnit.MICROSECONDS.toNanos(i % 8 == 0 ? 1000 : 4000);
             move.turned();
             move.rest();

@@ -1,0 +1,64 @@
+package io.granary.node.network;
+
+import io.granary.node.system.Clock;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Measures how long a request waits for its event loop. An empty task stands in for the request: it also waits until the event loop has a
+ * core, and has done its other work. So requests themselves are not timed, and the measurement costs nothing while it is not asked for.
+ */
+public final class WaitProbe {
+
+    private final Clock clock;
+    private final List<Probe> probes;
+
+    public WaitProbe(EventLoops loops, Clock clock) {
+        this.clock = clock;
+        probes = loops.executors().stream().map(Probe::new).toList();
+    }
+
+    /** The longest wait that the last measurement has found at an event loop. Begins the next measurement. From any thread. */
+    public synchronized long waitNanos() {
+        long longest = 0;
+        for (Probe probe : probes) {
+            longest = Math.max(longest, probe.renew());
+        }
+        return longest;
+    }
+
+    private final class Probe implements Runnable {
+
+        private static final long WAITING = -1;
+
+        private final EventExecutor loop;
+        private volatile long sentNanos;
+        private volatile long waitedNanos;
+
+        Probe(EventExecutor loop) {
+            this.loop = loop;
+        }
+
+        /** Returns how long the task has waited, so far if it still waits. Otherwise the task is sent again. */
+        long renew() {
+            long waited = waitedNanos;
+            if (waited == WAITING) {
+                return clock.nanos() - sentNanos;
+            }
+            waitedNanos = WAITING;
+            sentNanos = clock.nanos();
+            try {
+                loop.execute(this);
+            } catch (RejectedExecutionException _) {
+                // the node shuts down
+            }
+            return waited;
+        }
+
+        @Override
+        public void run() {
+            waitedNanos = clock.nanos() - sentNanos;
+        }
+    }
+}
