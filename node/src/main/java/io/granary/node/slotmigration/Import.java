@@ -75,6 +75,8 @@ final class Import implements StreamSource {
     private volatile boolean prepared;
     private volatile long heardNanos;
     private volatile long askedNanos;
+    /** Why the source has not answered the last question. The log tells each reason once. */
+    private volatile String unanswered = "";
 
     Import(
             MigrationServices services, HandOverSteps steps, MigrationSettings settings, ImportedSlots slots,
@@ -463,8 +465,13 @@ final class Import implements StreamSource {
             if (answer.equals("UNKNOWN")) {
                 fail("The source has given the move up");
             }
-        } catch (IOException _) {
+        } catch (IOException failed) {
             // the source may come back, and may have granted the slots
+            String reason = String.valueOf(failed.getMessage());
+            if (!reason.equals(unanswered)) {
+                unanswered = reason;
+                services.log().notice("Slot migration " + job + ": the source could not be asked whether it goes on: " + reason);
+            }
         }
     }
 }

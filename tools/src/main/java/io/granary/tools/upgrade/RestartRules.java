@@ -44,7 +44,10 @@ final class RestartRules {
     private static long deleted(NodeReport node, Links links) throws IOException {
         try {
             return Long.parseLong(Replies.texts(links.call(node, "UNDO", "STATUS")).getOrDefault("deleted", "0"));
-        } catch (ErrorReply _) {
+        } catch (ErrorReply refused) {
+            if (refused.getMessage().startsWith("NOPERM")) {
+                throw new IOException(node.address() + " does not tell whether it keeps deleted keys: " + refused.getMessage(), refused);
+            }
             // older releases do not know the command
             return 0;
         }
