@@ -73,7 +73,7 @@ public final class OperatorTasks {
 
     private void fullMemory() {
         for (NodeReport node : survey.primaries()) {
-            double share = share(node.limitedBytes(), node);
+            double share = share((double) node.limitedBytes(), node);
             if (share >= FULL && evictsNothing(node.info())) {
                 String state = share >= 1 ? " refuses writes, because its memory is full ("
                         : " will soon refuse writes, because its memory is nearly full (";

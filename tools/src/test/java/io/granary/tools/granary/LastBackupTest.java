@@ -39,7 +39,7 @@ class LastBackupTest extends EmbeddedStories {
     }
 
     @Test
-    void anOldBackupIsToldOnceAndNotWithAnUndo() throws IOException {
+    void anOldBackupIsToldOnceAndNotWithAnUndo(@TempDir Path folder) throws IOException {
         String any = cluster.node(0).address();
         Run.expecting(0, "call", any, "CONFIG", "SET", "last-backup", Long.toString(System.currentTimeMillis() / 1000 - 3 * 86_400));
 
