@@ -23,17 +23,17 @@ import picocli.CommandLine.Parameters;
 final class ApplyCommand implements Callable<Integer> {
 
     @Parameters(index = "0", paramLabel = "FILE", description = "the plan, as written by --plan-file or by --dry-run --json")
-    private Path file;
+    private Path file = Path.of("");
 
     @Parameters(index = "1..*", arity = "0..2", paramLabel = "HOST:PORT",
             description = "any node of the cluster (default: the nodes of the plan)")
     private List<String> node = List.of();
 
     @Mixin
-    private MoveOptions moving;
+    private MoveOptions moving = new MoveOptions();
 
     @Mixin
-    private ClusterOptions options;
+    private ClusterOptions options = new ClusterOptions();
 
     @Override
     public Integer call() throws IOException {

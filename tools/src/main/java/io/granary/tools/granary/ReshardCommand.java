@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -29,27 +30,27 @@ final class ReshardCommand implements Callable<Integer> {
 
     @Option(names = {"--from", "--cluster-from"}, split = ",", paramLabel = "NODE",
             description = "the primaries that give away slots, by ID or address, or `all`")
-    private List<String> from;
+    private @Nullable List<String> from;
 
     @Option(names = {"--to", "--cluster-to"}, paramLabel = "NODE", description = "the primary that receives the slots")
-    private String to;
+    private @Nullable String to;
 
     @Option(names = {"--slots", "--cluster-slots"}, paramLabel = "N",
             description = "the number of slots; each source gives away a share in proportion to its slots")
-    private Integer count;
+    private @Nullable Integer count;
 
     @Option(names = "--ranges", paramLabel = "RANGES",
             description = "move exactly these slots from their owners, for example 0-100,200")
-    private SlotSet ranges;
+    private @Nullable SlotSet ranges;
 
     @Mixin
-    private PlanOptions planning;
+    private PlanOptions planning = new PlanOptions();
 
     @Mixin
-    private MoveOptions moving;
+    private MoveOptions moving = new MoveOptions();
 
     @Mixin
-    private ClusterOptions options;
+    private ClusterOptions options = new ClusterOptions();
 
     @Override
     public Integer call() throws IOException {
@@ -65,7 +66,7 @@ final class ReshardCommand implements Callable<Integer> {
         Leftovers leftovers = verb.leftovers(survey);
         Holder receiver = holder(target, leftovers);
         List<Holder> givers = sources.stream().map(source -> holder(source, leftovers)).toList();
-        Plan plan = ranges == null ? Reshard.slots(givers, receiver, slots) : rangesPlan(givers, receiver);
+        Plan plan = ranges == null ? Reshard.slots(givers, receiver, slots) : rangesPlan(givers, receiver, ranges);
         verb.show(survey, leftovers, plan);
         verb.requireRoom(survey, plan);
         Map<String, Object> facts = verb.facts(survey, leftovers, plan);
@@ -81,7 +82,7 @@ final class ReshardCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private Plan rangesPlan(List<Holder> givers, Holder receiver) throws IOException {
+    private static Plan rangesPlan(List<Holder> givers, Holder receiver, SlotSet ranges) throws IOException {
         try {
             return Reshard.ranges(givers, receiver, ranges.ranges());
         } catch (IllegalArgumentException e) {
