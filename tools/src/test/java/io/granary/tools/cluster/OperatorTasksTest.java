@@ -151,10 +151,10 @@ class OperatorTasksTest {
                 + "tls_ca_cert_serial:2E\ntls_ca_cert_expires_in_seconds:-1";
         Survey survey = primaryAndReplica(both, both.replace(":1F", ":none"));
 
-        assertFirstLine(survey, "the server certificate of a:7001 expires in 3 days. Replace its files, and run "
+        assertFirstLine(survey, "the CA certificate of 2 nodes has expired. Replace its files, and run "
                 + "granary call a:7001 CONFIG SET tls-auto-reload-interval 60");
         assertThat(OperatorTasks.in(survey)).noneMatch(Finding::isProblem).extracting(Finding::text).containsExactly(
-                "the server certificate of a:7001 expires in 3 days", "the CA certificate of 2 nodes has expired");
+                "the CA certificate of 2 nodes has expired", "the server certificate of a:7001 expires in 3 days");
     }
 
     @Test

@@ -168,7 +168,11 @@ class MembershipVerbsTest {
             String empty = fresh.node(0).address();
             Run.expecting(0, "add-node", empty, any);
             Run.expecting(0, "add-node", fresh.node(1).address(), any, "--replica", "--primary-id", empty);
-            tell(fresh.node(1), "CONFIG", "SET", "maxmemory", "1");
+            tell(fresh.node(1), "CONFIG", "SET", "maxmemory", "1000");
+            // a key for each primary
+            tell(cluster.node(0), "SET", "b", "x".repeat(10_000));
+            tell(cluster.node(1), "SET", "c", "x".repeat(10_000));
+            tell(cluster.node(2), "SET", "a", "x".repeat(10_000));
 
             assertThat(Run.expecting(1, "del-node", any, empty).err()).contains("does not fit into its maxmemory", "nothing was changed");
         }
