@@ -15,6 +15,8 @@ public abstract class Activation {
      */
     static final int JAVA_CALLS_MAX = 200;
 
+    private static final int SHORT_MESSAGE_BYTES = 256;
+
     /** The stack that a call of a Java function uses, as a number of nested nodes. */
     private static final int JAVA_LEVELS = 10;
 
@@ -100,6 +102,10 @@ public abstract class Activation {
 
     /** An error with any value, raised by the code that runs. */
     public final LuaError raise(Object value) {
+        if (value instanceof LuaString message && message.length() > SHORT_MESSAGE_BYTES) {
+            // pcall lets the script keep it
+            state.reserve(message.length());
+        }
         Activation running = line() < 0 && caller != null ? caller : this;
         return new LuaError(value, running.source(), running.line());
     }

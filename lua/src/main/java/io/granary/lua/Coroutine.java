@@ -5,6 +5,9 @@ import java.util.Locale;
 /** A coroutine: a function that {@code yield} suspends and {@code resume} continues. */
 public final class Coroutine extends LuaObject {
 
+    /** What the stack of a suspended coroutine usually takes in the heap. */
+    private static final int STACK_BYTES = 2048;
+
     private final LuaFunction function;
     private final Continuation continuation;
     private Status status = Status.SUSPENDED;
@@ -21,6 +24,7 @@ public final class Coroutine extends LuaObject {
     private Throwable failure;
 
     public Coroutine(LuaState state, LuaFunction function) {
+        state.reserve(STACK_BYTES);
         this.function = function;
         this.continuation = new Continuation(state.coroutineScope(), this::runBody);
     }

@@ -6,13 +6,16 @@ package io.granary.lua;
  */
 public interface LuaHost {
 
+    /** The number of bytes that a script may allocate between two calls of {@link #check}. */
+    int BYTES_PER_CHECK = 250_000;
+
     /**
-     * Called about every 10,000 steps of a script, and after every 4 MB that it allocates. Throws a {@link LuaTermination} to end
-     * the script.
+     * Called about every 10,000 steps of a script, and after every {@value #BYTES_PER_CHECK} bytes that it allocates. Throws a {@link
+     * LuaTermination} to end the script, or a {@link LuaError} if it has too much memory.
      */
     void check();
 
-    /** Called before a single allocation above 1 MB. Throws a {@link LuaError} "not enough memory" to refuse it. */
+    /** Called before a large allocation, which is complete before the next call of the host. Throws a {@link LuaError} to refuse it. */
     void reserve(long bytes);
 
     /** The processor time in seconds so far, for {@code os.clock}. */

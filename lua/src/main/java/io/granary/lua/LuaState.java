@@ -3,11 +3,10 @@ package io.granary.lua;
 /** The mutable state of an engine that runs scripts: the used part of each limit, random numbers, globals, addresses. */
 public final class LuaState {
 
-    /** The number of bytes that a script may allocate between two calls of {@link LuaHost#check}. */
-    private static final int BYTES_PER_CHECK = 4_000_000;
+    private static final int BYTES_PER_CHECK = LuaHost.BYTES_PER_CHECK;
 
     /** The bytes that each step counts as. With this value, a script that allocates little is checked every 10,000 steps. */
-    private static final int BYTES_PER_STEP = 400;
+    private static final int BYTES_PER_STEP = 25;
 
     /** The number of nested nodes between two checks of the stack. */
     private static final int STACK_STEP = 300;
@@ -15,7 +14,7 @@ public final class LuaState {
     /** The approximate size of an empty string, table or function. */
     private static final int OBJECT_BYTES = 40;
 
-    private static final int ASK_ABOVE_BYTES = 1 << 20;
+    private static final int ASK_ABOVE_BYTES = 1 << 17;
 
     /** The first address that {@code tostring} prints. It looks like an address in Redis. */
     private static final long FIRST_ADDRESS = 0x7f0000000000L;
@@ -107,12 +106,12 @@ public final class LuaState {
 
     /** Must be called before the creation of an object that a script can keep. {@code bytes} is the size of its content. */
     public void reserve(long bytes) {
-        if (bytes > ASK_ABOVE_BYTES) {
-            host.reserve(bytes);
-        }
         bytesLeft -= OBJECT_BYTES + (int) Math.min(bytes, BYTES_PER_CHECK);
         if (bytesLeft < 0) {
             check();
+        }
+        if (bytes > ASK_ABOVE_BYTES) {
+            host.reserve(bytes);
         }
     }
 

@@ -9,6 +9,9 @@ import java.util.Arrays;
  */
 public final class LuaString implements Comparable<LuaString> {
 
+    /** The most bytes that {@link #toString} returns. */
+    public static final int TEXT_BYTES_MAX = 1 << 20;
+
     private final byte[] bytes;
 
     /** The hash, or 0 if it has not been computed yet. */
@@ -88,8 +91,9 @@ public final class LuaString implements Comparable<LuaString> {
         return Arrays.compareUnsigned(bytes, other.bytes);
     }
 
+    /** The text for a name or a message. It has only the beginning of a very long string, because no host is asked for its memory. */
     @Override
     public String toString() {
-        return new String(bytes, StandardCharsets.ISO_8859_1);
+        return new String(bytes, 0, Math.min(bytes.length, TEXT_BYTES_MAX), StandardCharsets.ISO_8859_1);
     }
 }

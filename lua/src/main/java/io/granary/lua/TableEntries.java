@@ -1,5 +1,7 @@
 package io.granary.lua;
 
+import java.util.Arrays;
+
 /**
  * The entries of a table, in exactly the same layout as in ltable.c of Lua 5.1. Scripts can observe this layout, because it
  * determines the order of {@code pairs} and the length of a table with holes.
@@ -287,14 +289,14 @@ abstract class TableEntries extends LuaObject {
     private void resize(int arraySize, int hashSize) {
         Object[] oldNodes = nodes;
         Object[] oldArray = array;
-        if (arraySize > oldArray.length) {
-            reserve((long) arraySize * ARRAY_ENTRY_BYTES);
-        }
-        newNodes(hashSize);
+        Object[] newArray = oldArray;
         if (arraySize != oldArray.length) {
-            array = new Object[arraySize];
-            System.arraycopy(oldArray, 0, array, 0, Math.min(arraySize, oldArray.length));
+            reserve((long) arraySize * ARRAY_ENTRY_BYTES);
+            newArray = Arrays.copyOf(oldArray, arraySize);
         }
+        // The host may refuse the nodes. Then the table must stay as it is.
+        newNodes(hashSize);
+        array = newArray;
         for (int index = arraySize; index < oldArray.length; index++) {
             if (oldArray[index] != null) {
                 setValueAt(positionFor((double) (index + 1)), oldArray[index]);

@@ -294,8 +294,11 @@ public final class RequestDecoder {
         if (end == UNFINISHED || end + 2 > to) {
             return suspend(from, 0, to + 1L, to);
         }
-        if (!parse(in, from + 1, end) || number > limits.maxArguments()) {
+        if (!parse(in, from + 1, end) || number > Integer.MAX_VALUE) {
             return error("Protocol error: invalid multibulk length");
+        }
+        if (number > limits.maxArguments()) {
+            return error("Protocol error: invalid multibulk length: a request may have " + limits.maxArguments() + " arguments. Divide it");
         }
         if (number > limits.argumentsNow()) {
             return error("Protocol error: unauthenticated multibulk length");

@@ -11,6 +11,9 @@ public final class Chunk {
 
     private static final Cell[] NO_UPVALUES = {};
 
+    /** The syntax tree and the nodes of very dense code take so many bytes for each byte of its text. */
+    private static final int BYTES_PER_CHARACTER = 32;
+
     private final FunctionCode code;
 
     private Chunk(FunctionCode code) {
@@ -25,6 +28,11 @@ public final class Chunk {
      */
     public static Chunk parse(LuaString text, String name) {
         return parse(text, name, 0);
+    }
+
+    /** The memory that {@link #parse} may need for a text, in bytes. */
+    public static long bytesToParse(LuaString text) {
+        return (long) text.length() * BYTES_PER_CHARACTER;
     }
 
     /** @param levels the number of levels of syntax that are already used up */

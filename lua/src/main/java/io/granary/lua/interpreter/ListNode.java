@@ -5,6 +5,9 @@ import java.util.Arrays;
 /** A list of expressions. The last one may have any number of values. */
 final class ListNode {
 
+    /** The size of a reference and of a number that it may refer to. */
+    private static final int VALUE_BYTES = 20;
+
     private final ExpressionNode[] expressions;
     private final boolean isOpen;
 
@@ -32,16 +35,17 @@ final class ListNode {
         for (int i = 0; i < single; i++) {
             values[offset + i] = expressions[i].value(frame);
         }
-        return isOpen ? append(values, expressions[single].evaluateAll(frame)) : values;
+        return isOpen ? append(frame, values, expressions[single].evaluateAll(frame)) : values;
     }
 
     /** Puts the results of the last expression at the end of the values. The array has room for one result. */
-    private static Object[] append(Object[] values, Object results) {
+    private static Object[] append(Frame frame, Object[] values, Object results) {
         int last = values.length - 1;
         if (!(results instanceof Object[] several)) {
             values[last] = results;
             return values;
         }
+        frame.state.reserve((long) several.length * VALUE_BYTES);
         Object[] all = Arrays.copyOf(values, last + several.length);
         System.arraycopy(several, 0, all, last, several.length);
         return all;

@@ -46,6 +46,7 @@ public final class LuaEngine {
     }
 
     private static LuaFunction load(LuaState state, LuaString text, String name, int levels) {
+        state.reserve(Chunk.bytesToParse(text));
         return Chunk.parse(text, name, levels).toFunction(state.globals());
     }
 

@@ -27,7 +27,7 @@ record FormatSpecifier(String flags, int width, int precision, int conversion, i
         if (at - start > FLAGS.length()) {
             throw call.error("invalid format (repeated flags)");
         }
-        String flags = format.toString().substring(start, at);
+        String flags = format.substring(start, at).toString();
         int widthEnd = skipDigits(format, at);
         int width = number(format, at, widthEnd);
         int precision = -1;

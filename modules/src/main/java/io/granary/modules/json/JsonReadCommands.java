@@ -168,10 +168,9 @@ public final class JsonReadCommands {
     }
 
     private static void expanded(SlotCall call, Document document, GetOptions options) {
-        List<Matches> found = new ArrayList<>();
-        options.paths.forEach(path -> found.add(PathSearch.all(document, path)));
-        call.reply().array(found.size());
-        for (Matches matches : found) {
+        call.reply().array(options.paths.size());
+        for (JsonPath path : options.paths) {
+            Matches matches = PathSearch.all(document, path);
             call.reply().array(matches.size());
             for (int i = 0; i < matches.size(); i++) {
                 JsonReply.resp3(call, document, matches.value(i), options.format, options.layout);

@@ -1,11 +1,12 @@
 package io.granary.node.commands;
 
+import io.granary.slots.command.HeapRoom;
+import io.granary.slots.keyspace.HeapShare;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +17,6 @@ final class FieldSets {
 
     private static final AttributeKey<FieldSets> KEY = AttributeKey.valueOf(FieldSets.class, "prepared");
     private static final long OVERHEAD_BYTES = 128;
-    private static final int SHARE_OF_HEAP = 16;
-    private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / SHARE_OF_HEAP;
 
     /**
      * The fields in the order in which a hash gets them.
@@ -36,19 +35,19 @@ final class FieldSets {
     }
 
     private final Map<ByteBuffer, FieldSet> byName = new HashMap<>();
-    private final AtomicLong total;
+    private final HeapShare total;
     private long bytes;
 
-    private FieldSets(AtomicLong total) {
+    private FieldSets(HeapShare total) {
         this.total = total;
     }
 
     /**
      * The field sets of a connection, on its event loop.
      *
-     * @param total the bytes of the field sets of all connections of the node
+     * @param total the heap for the field sets of all connections of the node
      */
-    static FieldSets of(Channel connection, AtomicLong total) {
+    static FieldSets of(Channel connection, HeapShare total) {
         FieldSets present = connection.attr(KEY).get();
         if (present != null) {
             return present;
@@ -71,18 +70,14 @@ final class FieldSets {
         return byName.get(ByteBuffer.wrap(name));
     }
 
-    /** Adds or replaces a field set. Returns false if all connections together have prepared too much. */
-    boolean put(byte[] name, FieldSet fields) {
+    /** Adds or replaces a field set. Throws an error for the client if all connections together have prepared too much. */
+    void put(byte[] name, FieldSet fields) {
         remove(name);
         ByteBuffer key = ByteBuffer.wrap(name);
         long added = fields.bytes(key);
-        if (total.addAndGet(added) > BYTES_MAX) {
-            total.addAndGet(-added);
-            return false;
-        }
+        HeapRoom.take(total, added);
         bytes += added;
         byName.put(key, fields);
-        return true;
     }
 
     boolean remove(byte[] name) {
@@ -91,7 +86,7 @@ final class FieldSets {
         if (removed != null) {
             long freed = removed.bytes(key);
             bytes -= freed;
-            total.addAndGet(-freed);
+            total.give(freed);
         }
         return removed != null;
     }
@@ -100,7 +95,7 @@ final class FieldSets {
     int clear() {
         int count = byName.size();
         byName.clear();
-        total.addAndGet(-bytes);
+        total.give(bytes);
         bytes = 0;
         return count;
     }

@@ -12,20 +12,22 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.hash.ReplacementHash;
+import io.granary.slots.keyspace.HeapLimit;
+import io.granary.slots.keyspace.HeapShare;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 /** HIMPORT of Redis 8.10: a client names a set of fields once, and then sends only the values of many hashes with these fields. */
 public final class HashImportCommands {
 
-    private final AtomicLong bytes = new AtomicLong();
+    private final HeapShare share = new HeapShare(HeapLimit.FIELD_SETS);
 
     public List<Command<NodeCall>> table() {
         return Command.family(Group.HASH,
@@ -49,7 +51,7 @@ public final class HashImportCommands {
     }
 
     private FieldSets prepared(NodeCall call) {
-        return FieldSets.of(call.session().channel(), bytes);
+        return FieldSets.of(call.session().channel(), share);
     }
 
     private void prepare(NodeCall call) {
@@ -58,7 +60,7 @@ public final class HashImportCommands {
         byte[][] fields = new byte[request.count() - first][];
         Set<ByteBuffer> names = new HashSet<>();
         for (int i = 0; i < fields.length; i++) {
-            fields[i] = request.toBytes(first + i);
+            fields[i] = HeapRoom.copy(request, first + i);
             if (!names.add(ByteBuffer.wrap(fields[i]))) {
                 throw Errors.err("duplicate field name in fieldset");
             }
@@ -69,9 +71,7 @@ public final class HashImportCommands {
                         .thenComparing(i -> fields[i], Arrays::compareUnsigned))
                 .mapToInt(i -> i).toArray();
         byte[][] sorted = Arrays.stream(arguments).mapToObj(i -> fields[i]).toArray(byte[][]::new);
-        if (!prepared(call).put(request.toBytes(2), new FieldSet(sorted, arguments))) {
-            throw Errors.err("clients have prepared too many fields");
-        }
+        prepared(call).put(request.toBytes(2), new FieldSet(sorted, arguments));
         call.reply().ok();
     }
 

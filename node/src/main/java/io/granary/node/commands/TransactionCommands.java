@@ -17,6 +17,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
 import io.granary.slots.keyspace.HeldLongException;
@@ -89,7 +90,7 @@ public final class TransactionCommands {
         if (!transaction.spoiled()) {
             try {
                 for (int i = 1; i < call.argc(); i++) {
-                    call.watches().watch(caller, call.store(), call.request().toBytes(i), call.nowMs());
+                    call.watches().watch(caller, call.store(), HeapRoom.copy(call.request(), i), call.nowMs());
                 }
             } finally {
                 caller.profile().watched(transaction.watchedCount());

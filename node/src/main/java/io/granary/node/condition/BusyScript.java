@@ -16,6 +16,10 @@ public final class BusyScript implements LongHold {
     private static final CommandException BUSY_FUNCTION = new CommandException(
             "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE.");
 
+    /** FUNCTION STATS shows only the beginning of a longer request, because its copy lies in the heap. */
+    private static final int SHOWN_BYTES_MAX = 1 << 18;
+    private static final int ARGUMENT_BYTES = 24;
+
     private final String name;
     private final boolean function;
     private final boolean ofPrimary;
@@ -39,8 +43,10 @@ public final class BusyScript implements LongHold {
         this.function = function;
         this.ofPrimary = ofPrimary;
         this.startedNanos = startedNanos;
-        for (int i = 0; i < request.count(); i++) {
-            command.add(request.toBytes(i, Request.COPY_BYTES_MAX));
+        int left = SHOWN_BYTES_MAX;
+        for (int i = 0; i < request.count() && left > 0; i++) {
+            command.add(request.toBytes(i, left));
+            left -= command.getLast().length + ARGUMENT_BYTES;
         }
     }
 

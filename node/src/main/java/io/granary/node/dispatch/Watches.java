@@ -2,19 +2,17 @@ package io.granary.node.dispatch;
 
 import io.granary.node.client.Caller;
 import io.granary.node.condition.BusyScripts;
-import io.granary.node.transaction.WatchBudget;
+import io.granary.slots.keyspace.HeapLimit;
+import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 
 /** The keys that the clients of a node watch, from WATCH to the end of the transaction. */
 public final class Watches {
 
-    /** Watched keys are on the heap. They may take this fraction of it. */
-    private static final int SHARE_OF_HEAP = 8;
-
     private final Keyspace keyspace;
     private final BusyScripts busyScripts;
-    private final WatchBudget budget = new WatchBudget(Runtime.getRuntime().maxMemory() / SHARE_OF_HEAP);
+    private final HeapShare share = new HeapShare(HeapLimit.WATCHED_KEYS);
 
     Watches(Keyspace keyspace, BusyScripts busyScripts) {
         this.keyspace = keyspace;
@@ -23,12 +21,12 @@ public final class Watches {
 
     /** Watches a key for a client. The lock of its slot is held. */
     public void watch(Caller caller, SlotStore store, byte[] key, long nowMs) {
-        caller.transaction().watch(store, key, nowMs, budget);
+        caller.transaction().watch(store, key, nowMs, share);
     }
 
     /** Forgets the keys that a client watches. */
     public void unwatch(Caller caller) {
-        caller.transaction().unwatch(keyspace, budget, busyScripts::whenFree);
+        caller.transaction().unwatch(keyspace, share, busyScripts::whenFree);
         caller.profile().watched(0);
     }
 

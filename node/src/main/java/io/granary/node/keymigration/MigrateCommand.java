@@ -8,6 +8,7 @@ import io.granary.slots.command.AclCategory;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
 import io.granary.slots.command.KeyVisitor;
@@ -129,7 +130,7 @@ public final class MigrateCommand {
         List<byte[]> keys = new ArrayList<>();
         for (int i = options.firstKey; i < options.keysEnd; i++) {
             if (call.lookupRead(i) != SlotStore.NONE) {
-                keys.add(call.request().toBytes(i));
+                keys.add(HeapRoom.copy(call.request(), i));
             }
         }
         Transfer selected = new Transfer(

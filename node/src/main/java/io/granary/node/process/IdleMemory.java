@@ -7,11 +7,14 @@ import java.lang.management.MemoryUsage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives memory back to the operating system while the process has little to do.
+ * Gives memory back to the operating system, above all while the process has little to do.
  *
  * <p>The serial collector keeps all pages that it has ever used. A node under load needs a large young generation, but an idle
  * node fills it only once in minutes, with garbage. In the same way, garbage of a past load remains in the old generation, and
  * the C library keeps what the compilers have freed.
+ *
+ * <p>The collector lets the old generation grow to its limit, which is a quarter of the machine. So a busy process collects it, too, but
+ * later.
  */
 final class IdleMemory {
 
@@ -29,12 +32,16 @@ final class IdleMemory {
 
     /** A full collection pauses the node for some 20 ms, so it has to be worth more. */
     private static final long GARBAGE_BYTES = 16 << 20;
+    private static final long GARBAGE_BYTES_UNDER_LOAD = 128 << 20;
 
     private final double idleCpuSeconds;
     private final @Nullable MemoryPoolMXBean young = pool("Eden Space");
     private final @Nullable MemoryPoolMXBean old = pool("Tenured Gen");
     private @Nullable FreePages pages;
     private double cpuSeconds = Double.NEGATIVE_INFINITY;
+
+    /** What was alive after the last collection in idle time. A collection during a large script says nothing about the time after it. */
+    private long idleLiveBytes;
 
     /** @param periodMs the time between two calls of {@link #look} */
     IdleMemory(long periodMs) {
@@ -47,13 +54,15 @@ final class IdleMemory {
                 .filter(pool -> pool.getName().equals(name)).findFirst().orElse(null);
     }
 
-    /** Gives memory back if the process has been idle since the last call. */
+    /** Gives memory back if the process has been idle since the last call, or has much garbage. */
     void look() {
         Machine.CpuTime time = Machine.cpuTime();
         double before = cpuSeconds;
         cpuSeconds = time.userSeconds() + time.systemSeconds();
         if (cpuSeconds - before < idleCpuSeconds) {
             giveBack();
+        } else if (old != null && hasDoubled(old, old.getCollectionUsage().getUsed(), GARBAGE_BYTES_UNDER_LOAD)) {
+            System.gc();
         }
     }
 
@@ -61,8 +70,9 @@ final class IdleMemory {
         if (pages == null) {
             pages = FreePages.ofThisSystem();
         }
-        if (old != null && mayHoldGarbage(old)) {
+        if (old != null && hasDoubled(old, Math.min(idleLiveBytes, old.getCollectionUsage().getUsed()), GARBAGE_BYTES)) {
             System.gc();
+            idleLiveBytes = old.getUsage().getUsed();
         }
         if (young != null) {
             MemoryUsage usage = young.getUsage();
@@ -74,8 +84,8 @@ final class IdleMemory {
         pages.releaseNative();
     }
 
-    /** Whether the old generation has more than doubled since it was last collected. */
-    private static boolean mayHoldGarbage(MemoryPoolMXBean old) {
-        return old.getUsage().getUsed() > 2 * old.getCollectionUsage().getUsed() + GARBAGE_BYTES;
+    /** Whether the old generation has more than twice the bytes that were alive, by a margin. */
+    private static boolean hasDoubled(MemoryPoolMXBean old, long liveBytes, long marginBytes) {
+        return old.getUsage().getUsed() > 2 * liveBytes + marginBytes;
     }
 }

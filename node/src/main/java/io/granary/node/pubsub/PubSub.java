@@ -4,8 +4,9 @@ import io.granary.node.client.Caller;
 import io.granary.node.client.ClientSession;
 import io.granary.resp.Request;
 import io.granary.slots.SlotSet;
-import io.granary.slots.command.Errors;
 import io.granary.slots.command.Glob;
+import io.granary.slots.keyspace.HeapLimit;
+import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.memory.SpinLock;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
@@ -25,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PubSub {
 
-    /** Subscriptions may take this fraction of the heap, and undelivered messages half as much. */
-    private static final int SHARE_OF_HEAP = 8;
+    /** Undelivered messages may take this fraction of the heap. */
+    private static final int HEAP_PARTS_OF_BACKLOG = 16;
 
     /** What one subscription takes on the heap beside the name, about, in bytes. */
     private static final int SUBSCRIPTION_BYTES = 256;
@@ -38,17 +39,10 @@ public final class PubSub {
     private final Map<EventLoop, DeliveryQueue> queues = new ConcurrentHashMap<>();
     private final EventSubscriptions events = new EventSubscriptions();
     private final ArrivingSubscribers arriving = new ArrivingSubscribers(this);
-    private final DeliveryBacklog backlog;
-    private final long subscriptionBytesMax;
-    private long subscriptionBytes;
+    private final DeliveryBacklog backlog = new DeliveryBacklog(Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_BACKLOG);
+    private final HeapShare share = new HeapShare(HeapLimit.SUBSCRIPTIONS);
     /** Null outside of a cluster. */
     private volatile @Nullable RelayQueue relay;
-
-    public PubSub() {
-        long heapBytes = Runtime.getRuntime().maxMemory() / SHARE_OF_HEAP;
-        subscriptionBytesMax = heapBytes;
-        backlog = new DeliveryBacklog(heapBytes / 2);
-    }
 
     /** Starts to send the messages of clients to the other nodes of a cluster. */
     public void relay(Relay ofCluster) {
@@ -69,16 +63,17 @@ public final class PubSub {
 
     // ---- subscribing, on the client's event loop ----
 
-    /** Refuses subscriptions if the heap has no room for them. */
-    void requireRoom(long names, long nameBytes) {
-        lock.lock();
-        boolean room = subscriptionBytes + names * (long) SUBSCRIPTION_BYTES + nameBytes <= subscriptionBytesMax;
-        lock.unlock();
-        if (!room) {
-            throw Errors.OUT_OF_MEMORY;
-        }
+    /** The heap of all subscriptions. */
+    HeapShare share() {
+        return share;
     }
 
+    /** What a subscription takes of the {@link #share}. */
+    static long cost(int nameBytes) {
+        return (long) SUBSCRIPTION_BYTES + nameBytes;
+    }
+
+    /** Begins a subscription whose {@link #cost} the caller has taken. */
     Subscription subscribe(TopicKind kind, ChannelName name, Subscriber subscriber) {
         LoopSubscribers group = null;
         boolean first = false;
@@ -88,7 +83,6 @@ public final class PubSub {
             if (!topic.ended()) {
                 group = topic.join(subscriber.queue());
                 first = topic.subscribers() == 1;
-                subscriptionBytes += cost(topic);
                 subscriber.queue().take();
             }
             lock.unlock();
@@ -105,10 +99,6 @@ public final class PubSub {
         return added;
     }
 
-    private static long cost(Topic topic) {
-        return (long) SUBSCRIPTION_BYTES + topic.name().bytes().length;
-    }
-
     /**
      * Ends a subscription. The client still gets all earlier messages.
      *
@@ -119,7 +109,6 @@ public final class PubSub {
         Topic topic = group.topic();
         lock.lock();
         topic.leave(group);
-        subscriptionBytes -= cost(topic);
         group.queue().take();
         lock.unlock();
         group.queue().deliver(caller);
@@ -131,7 +120,6 @@ public final class PubSub {
         Topic topic = subscription.group().topic();
         lock.lock();
         topic.leave(subscription.group());
-        subscriptionBytes -= cost(topic);
         lock.unlock();
         remove(subscription);
     }
@@ -139,6 +127,7 @@ public final class PubSub {
     private void remove(Subscription subscription) {
         Topic topic = subscription.group().topic();
         subscription.group().remove(subscription);
+        share.give(cost(topic.name().bytes().length));
         if (topic.ended()) {
             events.end(topic);
             topics(topic.kind()).remove(topic.name(), topic);

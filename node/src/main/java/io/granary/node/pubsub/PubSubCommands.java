@@ -12,6 +12,7 @@ import io.granary.slots.command.ChannelUse;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.KeySpec;
 import java.util.ArrayList;
@@ -75,12 +76,22 @@ public final class PubSubCommands {
 
     private void subscribe(NodeCall call, TopicKind kind) {
         PubSub pubsub = channels.of(call.session());
-        List<ChannelName> names = names(call);
-        pubsub.requireRoom(names.size(), names.stream().mapToLong(name -> name.bytes().length).sum());
-        Subscriber subscriber = Subscriber.of(call.session(), pubsub);
-        for (ChannelName name : names) {
-            subscriber.subscribe(kind, name);
-            answer(call, subscriber, kind, kind.subscribeWord(), name);
+        long unused = 0;
+        for (int i = 1; i < call.argc(); i++) {
+            unused += PubSub.cost(call.request().length(i));
+        }
+        HeapRoom.take(pubsub.share(), unused);
+        try {
+            List<ChannelName> names = names(call);
+            Subscriber subscriber = Subscriber.of(call.session(), pubsub);
+            for (ChannelName name : names) {
+                if (subscriber.subscribe(kind, name)) {
+                    unused -= PubSub.cost(name.bytes().length);
+                }
+                answer(call, subscriber, kind, kind.subscribeWord(), name);
+            }
+        } finally {
+            pubsub.share().give(unused);
         }
     }
 
@@ -107,7 +118,7 @@ public final class PubSubCommands {
     private static List<ChannelName> names(NodeCall call) {
         List<ChannelName> names = new ArrayList<>(call.argc() - 1);
         for (int i = 1; i < call.argc(); i++) {
-            names.add(new ChannelName(call.request().toBytes(i)));
+            names.add(new ChannelName(HeapRoom.copy(call.request(), i)));
         }
         return names;
     }

@@ -87,10 +87,13 @@ final class Subscriber implements Subscriptions {
         return kind == TopicKind.SHARD_CHANNEL ? shardChannels() : channels() + patterns();
     }
 
-    void subscribe(TopicKind kind, ChannelName name) {
-        if (!of(kind).containsKey(name)) {
-            of(kind).put(name, pubsub.subscribe(kind, name, this));
+    /** Returns false if the client already has this subscription. */
+    boolean subscribe(TopicKind kind, ChannelName name) {
+        if (of(kind).containsKey(name)) {
+            return false;
         }
+        of(kind).put(name, pubsub.subscribe(kind, name, this));
+        return true;
     }
 
     void unsubscribe(TopicKind kind, ChannelName name) {

@@ -26,7 +26,9 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Glob;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.HelpText;
+import io.granary.slots.keyspace.HeapLimit;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
 import java.util.Collection;
@@ -191,6 +193,7 @@ public final class FunctionCommands {
             }
         }
         FunctionLibraries current = functions.current();
+        HeapRoom.requireWithin(HeapLimit.LIBRARY, call.request().length(code));
         LuaString text = LuaString.of(call.request().toBytes(code));
         boolean known = mayHave(call, FunctionLibrary.name(text), text);
         FunctionLibrary library = functions.load(text, current, code > 2 || known, !call.caller().trusted());

@@ -29,7 +29,8 @@ final class FunctionEngine {
     private static final String[] ONLY_FOR_SCRIPTS = {"breakpoint", "debug", "replicate_commands"};
 
     private final Clock clock;
-    private final ScriptHost host = new ScriptHost();
+    private final ScriptMemory memory;
+    private final ScriptHost host;
     private final LuaEngine engine;
     private final ScriptInvoker invoker;
 
@@ -44,8 +45,10 @@ final class FunctionEngine {
     private final LuaTable switching = new LuaTable();
     private @Nullable FunctionRegistration registration;
 
-    FunctionEngine(Clock clock, JsonSettings json, NodeLog log) {
+    FunctionEngine(Clock clock, ScriptMemory memory, JsonSettings json, NodeLog log) {
         this.clock = clock;
+        this.memory = memory;
+        host = new ScriptHost(memory);
         engine = new LuaEngine(host, json);
         globals = engine.newGlobals();
         RedisTable redis = new RedisTable(log);
@@ -89,7 +92,7 @@ final class FunctionEngine {
             registration.add(call);
             return Results.none();
         } catch (CommandException refusal) {
-            throw call.raise(RedisTable.error(refusal.text()));
+            throw call.raise(RedisTable.error(call.state, refusal.text()));
         }
     }
 
@@ -100,7 +103,7 @@ final class FunctionEngine {
      * @throws CommandException with the reason if the code fails or registers nothing
      */
     FunctionRegistration load(LuaString code, boolean limited) {
-        Chunk chunk = FunctionLibrary.parse(code);
+        Chunk chunk = FunctionLibrary.parse(code, memory);
         FunctionRegistration registered = new FunctionRegistration();
         long end = clock.nanos() + LOAD_NANOS_MAX;
         registration = registered;
@@ -117,7 +120,7 @@ final class FunctionEngine {
         } catch (LuaTermination timeout) {
             throw failed("ERR " + timeout.getMessage());
         } finally {
-            host.watch(() -> { });
+            host.end();
             switchTo(globals);
             registration = null;
         }

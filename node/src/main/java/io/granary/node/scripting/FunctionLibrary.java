@@ -1,6 +1,7 @@
 package io.granary.node.scripting;
 
 import io.granary.lua.LuaError;
+import io.granary.lua.LuaFunction;
 import io.granary.lua.LuaString;
 import io.granary.lua.interpreter.Chunk;
 import io.granary.node.config.ConfigLine;
@@ -11,12 +12,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A loaded library of functions. It is immutable.
+ * A loaded library of functions. Any thread may use it.
  *
  * @param code the code as the client has sent it, with the first line
  * @param functions the functions that the code has registered, by name
+ * @param callbacks the Lua functions of each runner that has called one. They lie here, so that their memory is freed with the library
  */
-record FunctionLibrary(String name, LuaString code, Map<String, Function> functions) {
+record FunctionLibrary(
+        String name, LuaString code, Map<String, Function> functions, Map<FunctionRunner, Map<String, LuaFunction>> callbacks) {
 
     private static final String CHUNK_NAME = "@user_function";
     private static final String SHEBANG = "#!";
@@ -27,10 +30,10 @@ record FunctionLibrary(String name, LuaString code, Map<String, Function> functi
     record Function(String name, @Nullable LuaString description, ScriptFlags flags) {}
 
     /** The parsed code of a library, or a refusal with the reason. */
-    static Chunk parse(LuaString code) {
+    static Chunk parse(LuaString code, ScriptMemory memory) {
         try {
             // The line end of the first line stays, so that errors show the right line numbers.
-            return Chunk.parse(code.substring(lineEnd(code), code.length()), CHUNK_NAME);
+            return memory.parse(code, lineEnd(code), CHUNK_NAME);
         } catch (LuaError e) {
             throw Errors.err("Error compiling function: " + e.getMessage());
         }

@@ -5,7 +5,6 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.scripting.FunctionLibraries.LoadedFunction;
 import io.granary.node.scripting.FunctionLibrary.Function;
 import io.granary.resp.Request;
-import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Objects;
 
@@ -15,14 +14,11 @@ import java.util.Objects;
  */
 final class FunctionRunner {
 
-    private final Functions functions;
     private final FunctionEngine engine;
     private final ScriptContext context;
-    private final IdentityHashMap<FunctionLibrary, Map<String, LuaFunction>> callbacks = new IdentityHashMap<>();
 
     FunctionRunner(ScriptContext context, Functions functions) {
         this.context = context;
-        this.functions = functions;
         this.engine = functions.newEngine();
     }
 
@@ -30,16 +26,15 @@ final class FunctionRunner {
     void run(NodeCall call, LoadedFunction called, int firstKey, int keys, boolean readOnly) {
         FunctionLibrary library = called.library();
         Function function = called.function();
-        Map<String, LuaFunction> known = callbacks.get(library);
+        Map<String, LuaFunction> known = library.callbacks().get(this);
         if (known == null) {
-            callbacks.keySet().removeIf(each -> functions.current().find(each.name()) != each);
             known = engine.load(library.code(), true).callbacks();
-            callbacks.put(library, known);
+            library.callbacks().put(this, known);
         }
         LuaFunction callback = Objects.requireNonNull(known.get(function.name()));
         Request request = call.request();
         engine.invoker().invoke(context, call, function.flags(), readOnly, callback, function.name(),
-                ScriptInvoker.table(request, firstKey, firstKey + keys),
-                ScriptInvoker.table(request, firstKey + keys, request.count()));
+                engine.invoker().table(request, firstKey, firstKey + keys),
+                engine.invoker().table(request, firstKey + keys, request.count()));
     }
 }

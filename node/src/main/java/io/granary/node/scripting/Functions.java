@@ -7,8 +7,11 @@ import io.granary.node.snapshot.FunctionStore;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.HeapRoom;
+import io.granary.slots.keyspace.HeapLimit;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,18 +20,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Functions implements FunctionStore {
 
-    /** The code of a library may take this fraction of the heap. After parsing it is about ten times larger. */
-    private static final int HEAP_PARTS_OF_LIBRARY = 128;
-    private static final int HEAP_PARTS_OF_ALL = 8;
-
     private final Clock clock;
     private final NodeLog log;
+    private final ScriptMemory memory = new ScriptMemory();
     private final JsonSettings json = new JsonSettings();
     private volatile FunctionLibraries current = new FunctionLibraries();
 
     public Functions(Clock clock, NodeLog log) {
         this.clock = clock;
         this.log = log;
+    }
+
+    /** The heap that functions share with the scripts of EVAL. */
+    ScriptMemory memory() {
+        return memory;
     }
 
     FunctionLibraries current() {
@@ -48,14 +53,12 @@ public final class Functions implements FunctionStore {
 
     /** Refuses further libraries if all libraries together would take too much memory. */
     void requireRoom(long bytes) {
-        if (bytes > Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_ALL) {
-            throw Errors.err("The libraries take more than this node has memory for");
-        }
+        HeapRoom.requireWithin(HeapLimit.LIBRARIES, bytes);
     }
 
     /** Creates an interpreter for functions, for one thread. */
     FunctionEngine newEngine() {
-        return new FunctionEngine(clock, json, log);
+        return new FunctionEngine(clock, memory, json, log);
     }
 
     /**
@@ -71,11 +74,9 @@ public final class Functions implements FunctionStore {
         if (!replacing && beside.find(name) != null) {
             throw Errors.err("Library '" + name + "' already exists");
         }
-        if (code.length() > codeBytesMax()) {
-            throw Errors.err("The code of the library is longer than this node has memory for");
-        }
+        HeapRoom.requireWithin(HeapLimit.LIBRARY, code.length());
         requireRoom(beside.bytes() + code.length());
-        return new FunctionLibrary(name, code, newEngine().load(code, limited).functions());
+        return new FunctionLibrary(name, code, newEngine().load(code, limited).functions(), new ConcurrentHashMap<>());
     }
 
     /** Loads a set of libraries from their codes. */
@@ -102,7 +103,7 @@ public final class Functions implements FunctionStore {
 
     @Override
     public long codeBytesMax() {
-        return Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_LIBRARY;
+        return HeapLimit.LIBRARY.bytes();
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.granary.node.scripting;
 
 import io.granary.lua.Call;
 import io.granary.lua.JavaFunction;
+import io.granary.lua.LuaState;
 import io.granary.lua.LuaString;
 import io.granary.lua.LuaTable;
 import io.granary.lua.Results;
@@ -10,6 +11,8 @@ import io.granary.node.system.Version;
 import io.granary.resp.DoubleText;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.HeapRoom;
+import io.granary.slots.keyspace.HeapLimit;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.Unpooled;
@@ -55,6 +58,11 @@ final class RedisTable {
         calls = current;
         watch = newWatch;
         resp3 = false;
+    }
+
+    /** Ends a script, and frees the memory of long arguments. */
+    void end() {
+        makeRoom(0);
     }
 
     /** Whether the script has chosen RESP3. */
@@ -122,18 +130,18 @@ final class RedisTable {
         try {
             fillRequest(call);
         } catch (CommandException refusal) {
-            return error(refusal.text());
+            return error(call.state, refusal.text());
         }
         try {
-            return run();
+            return run(call.state);
         } catch (CommandException refusal) {
-            return countedError(LuaString.of(refusal.text()));
+            return countedError(call.state, LuaString.of(refusal.text()));
         }
     }
 
     /** Creates the error of a command, which the statistics have already counted. */
-    static LuaTable countedError(LuaString text) {
-        LuaTable error = new LuaTable();
+    static LuaTable countedError(LuaState state, LuaString text) {
+        LuaTable error = new LuaTable(state, 0, 0);
         error.set(ERR, text);
         error.set(COUNTED, true);
         return error;
@@ -145,8 +153,9 @@ final class RedisTable {
     }
 
     /** An error as a value of Lua, with its code. */
-    static LuaTable error(String text) {
-        LuaTable error = new LuaTable();
+    static LuaTable error(LuaState state, String text) {
+        state.reserve(text.length());
+        LuaTable error = new LuaTable(state, 0, 0);
         error.set(ERR, LuaString.of(text));
         return error;
     }
@@ -167,6 +176,10 @@ final class RedisTable {
             values.add(bytes);
             length += bytes.length;
         }
+        HeapRoom.requireWithin(HeapLimit.SCRIPT_CALL, length);
+        if (length > Integer.MAX_VALUE) {
+            throw new CommandException("ERR the arguments of redis.call may have 2 GB");
+        }
         makeRoom(length);
         request.begin(arguments);
         int at = 0;
@@ -185,7 +198,7 @@ final class RedisTable {
         }
     }
 
-    private @Nullable Object run() {
+    private @Nullable Object run(LuaState state) {
         List<ByteBuf> chunks = new ArrayList<>(1);
         try {
             calls.run(request, chunks::add);
@@ -193,12 +206,12 @@ final class RedisTable {
                 return false;
             }
             if (chunks.size() == 1) {
-                return ReplyToLua.read(chunks.getFirst());
+                return ReplyToLua.read(state, chunks.getFirst());
             }
             CompositeByteBuf whole = Unpooled.compositeBuffer(chunks.size());
             chunks.forEach(chunk -> whole.addComponent(true, chunk.retain()));
             try {
-                return ReplyToLua.read(whole);
+                return ReplyToLua.read(state, whole);
             } finally {
                 whole.release();
             }
@@ -215,17 +228,17 @@ final class RedisTable {
             fillRequest(call);
             return calls.permits(request);
         } catch (CommandException refusal) {
-            throw call.raise(error(refusal.text()));
+            throw call.raise(error(call.state, refusal.text()));
         }
     }
 
     private Object setResp(Call call) {
         if (call.count() != 1) {
-            throw call.raise(error("ERR redis.setresp() requires one argument."));
+            throw call.raise(error(call.state, "ERR redis.setresp() requires one argument."));
         }
         double version = call.number(1);
         if (version != 2 && version != 3) {
-            throw call.raise(error("ERR RESP version must be 2 or 3."));
+            throw call.raise(error(call.state, "ERR RESP version must be 2 or 3."));
         }
         resp3 = version == 3;
         calls.resp3(resp3);
@@ -235,7 +248,7 @@ final class RedisTable {
     /** {@code redis.sha1hex}. As in Redis, a value that is neither a string nor a number counts as an empty string. */
     private static Object sha1Hex(Call call) {
         if (call.count() != 1) {
-            throw call.raise(error("ERR wrong number of arguments"));
+            throw call.raise(error(call.state, "ERR wrong number of arguments"));
         }
         boolean isText = call.get(1) instanceof LuaString || call.get(1) instanceof Double;
         return LuaString.of(sha1(isText ? call.string(1).bytes() : new byte[0]));
@@ -252,9 +265,9 @@ final class RedisTable {
 
     private static Object oneField(Call call, String field) {
         if (call.count() != 1 || !(call.get(1) instanceof LuaString text)) {
-            return error("ERR wrong number or type of arguments");
+            return error(call.state, "ERR wrong number or type of arguments");
         }
-        LuaTable table = new LuaTable();
+        LuaTable table = call.newTable(0, 0);
         table.set(field, text);
         return table;
     }
@@ -262,13 +275,13 @@ final class RedisTable {
     /** Adds the code ERR if the text has no code. A text that begins with a dash has one. */
     private static Object errorReply(Call call) {
         if (call.count() != 1 || !(call.get(1) instanceof LuaString text)) {
-            return error("ERR wrong number or type of arguments");
+            return error(call.state, "ERR wrong number or type of arguments");
         }
         String message = text.toString();
         if (message.startsWith("-")) {
-            return error(message.substring(1));
+            return error(call.state, message.substring(1));
         }
-        return error(message.indexOf(' ') < 0 ? "ERR " + message : message);
+        return error(call.state, message.indexOf(' ') < 0 ? "ERR " + message : message);
     }
 
     /**
@@ -277,11 +290,11 @@ final class RedisTable {
      */
     private Object setRepl(Call call) {
         if (call.count() != 1) {
-            throw call.raise(error("ERR redis.set_repl() requires one argument."));
+            throw call.raise(error(call.state, "ERR redis.set_repl() requires one argument."));
         }
         long flags = call.integer(1);
         if ((flags & ~3) != 0) {
-            throw call.raise(error("ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE."));
+            throw call.raise(error(call.state, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE."));
         }
         calls.replicate(flags != 0);
         return Results.none();
@@ -289,16 +302,16 @@ final class RedisTable {
 
     private Object log(Call call) {
         if (call.count() < 2) {
-            throw call.raise(error("ERR redis.log() requires two arguments or more."));
+            throw call.raise(error(call.state, "ERR redis.log() requires two arguments or more."));
         }
         if (!(call.get(1) instanceof Double level)) {
-            throw call.raise(error("ERR First argument must be a number (log level)."));
+            throw call.raise(error(call.state, "ERR First argument must be a number (log level)."));
         }
         if (level < 0 || level > 3) {
-            throw call.raise(error("ERR Invalid log level."));
+            throw call.raise(error(call.state, "ERR Invalid log level."));
         }
         StringBuilder text = new StringBuilder();
-        for (int i = 2; i <= call.count(); i++) {
+        for (int i = 2; i <= call.count() && text.length() < LuaString.TEXT_BYTES_MAX; i++) {
             if (call.get(i) instanceof LuaString || call.get(i) instanceof Double) {
                 text.append(i > 2 ? " " : "").append(call.string(i));
             }

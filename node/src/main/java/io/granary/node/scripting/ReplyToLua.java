@@ -1,5 +1,6 @@
 package io.granary.node.scripting;
 
+import io.granary.lua.LuaState;
 import io.granary.lua.LuaString;
 import io.granary.lua.LuaTable;
 import io.netty.buffer.ByteBuf;
@@ -13,21 +14,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplyToLua {
 
+    private final LuaState state;
     private final ByteBuf reply;
 
-    private ReplyToLua(ByteBuf reply) {
+    private ReplyToLua(LuaState state, ByteBuf reply) {
+        this.state = state;
         this.reply = reply;
     }
 
-    static @Nullable Object read(ByteBuf reply) {
-        return new ReplyToLua(reply).next();
+    /** Throws a {@code LuaError} if the host of the script refuses the memory. */
+    static @Nullable Object read(LuaState state, ByteBuf reply) {
+        return new ReplyToLua(state, reply).next();
     }
 
     private @Nullable Object next() {
+        state.work(1);
         byte type = reply.readByte();
         return switch (type) {
             case '+' -> field("ok", line());
-            case '-' -> RedisTable.countedError(line());
+            case '-' -> RedisTable.countedError(state, line());
             case ':' -> (double) Long.parseLong(text());
             case '$' -> bulk();
             case '*' -> array((int) Long.parseLong(text()));
@@ -50,8 +55,8 @@ final class ReplyToLua {
         };
     }
 
-    private static LuaTable field(String name, Object value) {
-        LuaTable table = new LuaTable();
+    private LuaTable field(String name, Object value) {
+        LuaTable table = new LuaTable(state, 0, 0);
         table.set(name, value);
         return table;
     }
@@ -80,6 +85,7 @@ final class ReplyToLua {
     }
 
     private LuaString bytes(int length) {
+        state.reserve(length);
         byte[] bytes = new byte[length];
         reply.readBytes(bytes);
         return LuaString.of(bytes);
@@ -97,8 +103,9 @@ final class ReplyToLua {
 
     private Object verbatim() {
         LuaString whole = (LuaString) Objects.requireNonNull(bulk());
-        LuaTable parts = new LuaTable();
+        LuaTable parts = new LuaTable(state, 0, 0);
         parts.set("format", whole.substring(0, 3));
+        state.reserve(whole.length());
         parts.set("string", whole.substring(4, whole.length()));
         return field("verbatim_string", parts);
     }
@@ -107,7 +114,7 @@ final class ReplyToLua {
         if (size < 0) {
             return false;
         }
-        LuaTable table = new LuaTable(null, size, 0);
+        LuaTable table = new LuaTable(state, size, 0);
         for (int i = 1; i <= size; i++) {
             table.setIndex(i, next());
         }
@@ -115,7 +122,7 @@ final class ReplyToLua {
     }
 
     private Object map(int pairs) {
-        LuaTable entries = new LuaTable(null, 0, pairs);
+        LuaTable entries = new LuaTable(state, 0, pairs);
         for (int i = 0; i < pairs; i++) {
             Object key = next();
             entries.set(key, next());
@@ -124,7 +131,7 @@ final class ReplyToLua {
     }
 
     private Object set(int size) {
-        LuaTable members = new LuaTable(null, 0, size);
+        LuaTable members = new LuaTable(state, 0, size);
         for (int i = 0; i < size; i++) {
             members.set(next(), true);
         }

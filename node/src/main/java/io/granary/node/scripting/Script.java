@@ -15,7 +15,7 @@ record Script(String name, LuaString text, ScriptFlags flags, Chunk chunk) {
     private static final String CHUNK_NAME = "@user_script";
 
     /** Parses a script, or refuses it with the reason. */
-    static Script of(String name, LuaString text) {
+    static Script of(String name, LuaString text, ScriptMemory memory) {
         int lineEnd = 0;
         if (text.length() > 1 && text.at(0) == '#' && text.at(1) == '!') {
             while (lineEnd < text.length() && text.at(lineEnd) != '\n') {
@@ -28,7 +28,7 @@ record Script(String name, LuaString text, ScriptFlags flags, Chunk chunk) {
         ScriptFlags flags = ScriptFlags.of(text.substring(0, lineEnd).toString());
         try {
             // The line end of the first line stays, so that errors show the right line numbers.
-            return new Script(name, text, flags, Chunk.parse(text.substring(lineEnd, text.length()), CHUNK_NAME));
+            return new Script(name, text, flags, memory.parse(text, lineEnd, CHUNK_NAME));
         } catch (LuaError e) {
             throw Errors.err("Error compiling script (new function): " + e.getMessage());
         }

@@ -25,6 +25,7 @@ public final class ScriptCache {
     private static final long BYTES_PER_CHARACTER = 9;
 
     private final ScriptTexts loaded = new ScriptTexts();
+    private final ScriptMemory memory;
     private final Parsed parsed;
     private final Parsed evaluated;
     private long evicted;
@@ -72,7 +73,8 @@ public final class ScriptCache {
     }
 
     /** @param bytesMax what all parsed scripts may take on the heap */
-    ScriptCache(long bytesMax) {
+    ScriptCache(long bytesMax, ScriptMemory memory) {
+        this.memory = memory;
         parsed = new Parsed(Integer.MAX_VALUE, bytesMax / 2);
         evaluated = new Parsed(EVALUATED_MAX, bytesMax / 2);
     }
@@ -90,7 +92,7 @@ public final class ScriptCache {
             }
             text = ScriptCommands.isSha1(name) ? loaded.find(name) : null;
         }
-        return text == null ? null : again(Script.of(name, LuaString.of(text)));
+        return text == null ? null : again(Script.of(name, LuaString.of(text), memory));
     }
 
     private synchronized Script again(Script script) {
@@ -109,7 +111,7 @@ public final class ScriptCache {
     synchronized void load(Script script) {
         if (!loaded.contains(script.name())) {
             if (loaded.bytes() + script.text().length() > LOADED_BYTES_MAX) {
-                throw Errors.err("The scripts take more than this node has memory for. SCRIPT FLUSH forgets all of them");
+                throw Errors.err("loaded scripts may take " + LOADED_BYTES_MAX + " bytes. SCRIPT FLUSH forgets all of them");
             }
             loaded.add(script.name(), script.text().bytes());
             evaluated.remove(script.name());

@@ -23,7 +23,9 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.HelpText;
+import io.granary.slots.keyspace.HeapLimit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -64,13 +66,16 @@ public final class ScriptCommands {
 
     static final int FIRST_KEY = 3;
 
-    private final ScriptCache cache = new ScriptCache(Runtime.getRuntime().maxMemory() / HEAP_PARTS);
+    private final ScriptMemory memory;
+    private final ScriptCache cache;
     private final Map<ScriptContext, ScriptRunner> runners = new ConcurrentHashMap<>();
     private final ScriptContexts contexts;
     private final JsonSettings json = new JsonSettings();
     private final NodeLog log;
 
-    ScriptCommands(ScriptContexts contexts, NodeLog log) {
+    ScriptCommands(ScriptContexts contexts, ScriptMemory memory, NodeLog log) {
+        this.memory = memory;
+        this.cache = new ScriptCache(Runtime.getRuntime().maxMemory() / HEAP_PARTS, memory);
         this.contexts = contexts;
         this.log = log;
     }
@@ -163,7 +168,7 @@ public final class ScriptCommands {
         }
         int keys = requireKeys(call, call.integerArg(KEYS_NUMBER));
         Script script = bySha1 ? known(call) : evaluated(call);
-        runners.computeIfAbsent(contexts.of(call), context -> new ScriptRunner(context, json, log))
+        runners.computeIfAbsent(contexts.of(call), context -> new ScriptRunner(context, memory, json, log))
                 .run(call, script, FIRST_KEY, keys, readOnly);
     }
 
@@ -191,12 +196,17 @@ public final class ScriptCommands {
         return script;
     }
 
+    private static byte[] text(NodeCall call, int argument) {
+        HeapRoom.requireWithin(HeapLimit.SCRIPT_TEXT, call.request().length(argument));
+        return call.request().toBytes(argument);
+    }
+
     private Script evaluated(NodeCall call) {
-        byte[] text = call.request().toBytes(1);
+        byte[] text = text(call, 1);
         String name = RedisTable.sha1(text);
         Script script = cache.find(name);
         if (script == null) {
-            script = Script.of(name, LuaString.of(text));
+            script = Script.of(name, LuaString.of(text), memory);
             cache.addEvaluated(script);
         }
         return script;
@@ -205,13 +215,13 @@ public final class ScriptCommands {
     // -- SCRIPT
 
     private void load(NodeCall call) {
-        byte[] text = call.request().toBytes(2);
+        byte[] text = text(call, 2);
         String name = RedisTable.sha1(text);
         if (call.session().repeats()) {
             cache.keep(name, text);
         } else if (!cache.isLoaded(name)) {
             Script script = cache.find(name);
-            cache.load(script != null ? script : Script.of(name, LuaString.of(text)));
+            cache.load(script != null ? script : Script.of(name, LuaString.of(text), memory));
         }
         call.reply().bulk(name);
     }

@@ -3,77 +3,59 @@ package io.granary.node.scripting;
 import io.granary.lua.LuaError;
 import io.granary.lua.LuaHost;
 import java.lang.management.ManagementFactory;
-import java.lang.management.MemoryPoolMXBean;
-import java.lang.management.MemoryType;
-import java.lang.management.MemoryUsage;
-import java.util.List;
 
-/**
- * Keeps the scripts of one event loop from filling the Java heap, which would end the node. Objects that a script keeps alive
- * end up in the old generation. If the old generation is too full, this class runs a garbage collection. If that does not help,
- * the script gets an error.
- */
+/** Watches the scripts of one interpreter: how long they run, and how much of the Java heap they take. */
 final class ScriptHost implements LuaHost {
-
-    /**
-     * The highest share of the old generation in use. The rest is a reserve, because two event loops may allocate at the same
-     * time until the next check.
-     */
-    private static final double OLD_GENERATION_MAX = 0.7;
-
-    /** A single string or table may take this fraction of the heap. */
-    private static final int HEAP_PARTS = 4;
 
     private static final double NANOS_PER_SECOND = 1e9;
 
-    private final List<MemoryPoolMXBean> pools = ManagementFactory.getMemoryPoolMXBeans().stream()
-            .filter(pool -> pool.getType() == MemoryType.HEAP && isOld(pool.getName())).toList();
-
+    private final ScriptMemory memory;
     private Runnable watch = () -> { };
 
+    /** How much the running script may have allocated. */
+    private long allocatedBytes;
+
+    /** The size of the latest large allocation. It is complete when the interpreter calls this class again. */
+    private long promisedBytes;
+
+    ScriptHost(ScriptMemory memory) {
+        this.memory = memory;
+    }
+
     /**
-     * Sets a further check that runs while a script runs. An exception from the check ends the script, unless it is a
-     * {@link LuaError}.
+     * Sets a further check that runs until the script ends. An exception from the check ends the script, unless it is a {@link LuaError}.
      */
     void watch(Runnable check) {
         watch = check;
     }
 
-    private static boolean isOld(String pool) {
-        return pool.contains("Old") || pool.contains("Tenured");
+    /** Must be called after each use of the interpreter. */
+    void end() {
+        releasePromise();
+        watch = () -> { };
+        allocatedBytes = 0;
     }
 
     @Override
     public void check() {
+        releasePromise();
         watch.run();
-        requireMemory();
-    }
-
-    private void requireMemory() {
-        if (isFull()) {
-            System.gc();
-            if (isFull()) {
-                throw new LuaError("not enough memory");
-            }
-        }
-    }
-
-    private boolean isFull() {
-        for (MemoryPoolMXBean pool : pools) {
-            MemoryUsage usage = pool.getUsage();
-            if (usage.getMax() > 0 && usage.getUsed() > usage.getMax() * OLD_GENERATION_MAX) {
-                return true;
-            }
-        }
-        return false;
+        allocatedBytes += BYTES_PER_CHECK;
+        memory.promise(0, allocatedBytes);
     }
 
     @Override
     public void reserve(long bytes) {
-        if (bytes > Runtime.getRuntime().maxMemory() / HEAP_PARTS) {
-            throw new LuaError("not enough memory");
+        releasePromise();
+        memory.promise(bytes, allocatedBytes);
+        promisedBytes = bytes;
+    }
+
+    private void releasePromise() {
+        if (promisedBytes > 0) {
+            memory.release(promisedBytes);
+            promisedBytes = 0;
         }
-        requireMemory();
     }
 
     @Override

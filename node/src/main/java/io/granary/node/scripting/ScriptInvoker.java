@@ -2,6 +2,7 @@ package io.granary.node.scripting;
 
 import io.granary.lua.LuaError;
 import io.granary.lua.LuaFunction;
+import io.granary.lua.LuaState;
 import io.granary.lua.LuaString;
 import io.granary.lua.LuaTable;
 import io.granary.lua.LuaTermination;
@@ -38,13 +39,21 @@ final class ScriptInvoker {
         this.log = log;
     }
 
-    /** Arguments of a request as a table for Lua. */
-    static LuaTable table(Request request, int from, int to) {
-        LuaTable table = new LuaTable(null, to - from, 0);
-        for (int i = from; i < to; i++) {
-            table.setIndex(i - from + 1, LuaString.of(request.toBytes(i)));
+    /** Arguments of a request as a table for Lua. Throws a {@link CommandException} if there is no memory for them. */
+    LuaTable table(Request request, int from, int to) {
+        LuaState state = engine.state();
+        try {
+            LuaTable table = new LuaTable(state, to - from, 0);
+            for (int i = from; i < to; i++) {
+                state.reserve(request.length(i));
+                table.setIndex(i - from + 1, LuaString.of(request.toBytes(i, request.length(i))));
+            }
+            return table;
+        } catch (LuaError refusal) {
+            throw new CommandException(message(refusal, engine));
+        } finally {
+            host.end();
         }
-        return table;
     }
 
     /**
@@ -72,6 +81,8 @@ final class ScriptInvoker {
         } catch (LuaTermination end) {
             throw failure("ERR " + end.getMessage(), name, end.source(), end.line());
         } finally {
+            host.end();
+            redis.end();
             watch.end();
             calls.end();
         }

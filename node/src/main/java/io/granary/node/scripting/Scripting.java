@@ -23,7 +23,7 @@ public final class Scripting implements AutoCloseable {
     public Scripting(Configuration configuration, BusyScripts busyScripts, Clock clock, NodeLog log) {
         contexts = new ScriptContexts(busyScripts, configuration.number("busy-reply-threshold"));
         functions = new Functions(clock, log);
-        scriptCommands = new ScriptCommands(contexts, log);
+        scriptCommands = new ScriptCommands(contexts, functions.memory(), log);
         functionCommands = new FunctionCommands(functions, contexts, configuration.flag("rdbcompression"), clock);
     }
 

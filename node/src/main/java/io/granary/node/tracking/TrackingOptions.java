@@ -1,6 +1,7 @@
 package io.granary.node.tracking;
 
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.SlotCall;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -33,7 +34,9 @@ record TrackingOptions(
             if (option.equals("REDIRECT") && more) {
                 redirect = redirect(call, ++i, redirect, isConnected);
             } else if (option.equals("PREFIX") && more) {
-                prefixes.add(call.request().toBytes(++i));
+                // A client can add prefixes again and again, so even a short one needs room.
+                HeapRoom.require(call.request().length(++i));
+                prefixes.add(call.request().toBytes(i));
             } else {
                 switch (option) {
                     case "BCAST" -> broadcast = true;

@@ -1,5 +1,7 @@
 package io.granary.node.transaction;
 
+import io.granary.slots.command.HeapRoom;
+import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.keyspace.KeyState;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
@@ -18,6 +20,9 @@ import java.util.function.Consumer;
  * for {@link WatchedKey#touched}. Other threads call that method while they hold the lock of the changed slot.
  */
 public final class Transaction {
+
+    /** What a watched key takes on the heap beside two copies of its name, about, in bytes. */
+    private static final int WATCHED_KEY_BYTES = 384;
 
     private final CommandQueue queue = new CommandQueue();
     private final Map<Name, WatchedKey> watched = new LinkedHashMap<>();
@@ -142,16 +147,20 @@ public final class Transaction {
     }
 
     /** Watches a key; the lock of its slot is held. */
-    public void watch(SlotStore store, byte[] key, long nowMs, WatchBudget budget) {
+    public void watch(SlotStore store, byte[] key, long nowMs, HeapShare share) {
         Name name = new Name(store.database(), ByteBuffer.wrap(key));
         if (watched.containsKey(name)) {
             return;
         }
-        budget.take(key);
+        HeapRoom.take(share, cost(key));
         WatchedKey added = new WatchedKey(store.database(), store.slot(), key);
         added.expired = KeyState.of(store, key, nowMs) == KeyState.EXPIRED;
         store.clients().watch(key, added);
         watched.put(name, added);
+    }
+
+    private static long cost(byte[] key) {
+        return WATCHED_KEY_BYTES + 2L * key.length;
     }
 
     /** Whether a watched key has expired since WATCH but was not deleted yet. The locks of all watched keys are held. */
@@ -170,11 +179,11 @@ public final class Transaction {
      *
      * @param whenFree runs a short task that takes a lock: at once, or after the busy script that holds the lock has ended
      */
-    public void unwatch(Keyspace keyspace, WatchBudget budget, Consumer<Runnable> whenFree) {
+    public void unwatch(Keyspace keyspace, HeapShare share, Consumer<Runnable> whenFree) {
         for (WatchedKey each : watched.values()) {
             each.forgotten = true;
             whenFree.accept(() -> remove(each, keyspace));
-            budget.giveBack(each.key);
+            share.give(cost(each.key));
         }
         watched.clear();
         spoiled = false;

@@ -18,6 +18,7 @@ import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyWait;
 import io.granary.slots.keyspace.KeyWaiter;
 import io.granary.slots.keyspace.Keyspace;
@@ -35,6 +36,10 @@ import org.jspecify.annotations.Nullable;
  * that changes one of the keys runs it ({@link KeyServing}).
  */
 final class BlockedRequest implements KeyWaiter, BlockedCommand {
+
+    /** What the wait for a key takes on the heap beside the name, about, in bytes. */
+    private static final long KEY_BYTES = 256;
+    private static final int FEW_KEYS = 16;
 
     private final BlockedRequests all;
     private final DispatchServices services;
@@ -75,9 +80,13 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
         this.begunTerm = services.condition().replica() ? Suspension.NO_WRITE : call.session().answers().term();
         this.statistics = statistics;
         this.reader = call.reader(command);
-        keys = new byte[wait.behindKeys() - wait.firstKey()][];
+        int count = wait.behindKeys() - wait.firstKey();
+        if (count > FEW_KEYS) {
+            HeapRoom.require(count * KEY_BYTES + request.extent());
+        }
+        keys = new byte[count][];
         for (int i = 0; i < keys.length; i++) {
-            keys[i] = request.toBytes(wait.firstKey() + i);
+            keys[i] = HeapRoom.copy(request, wait.firstKey() + i);
         }
         copy.add(command, request, slot, session.channel().alloc(), Long.MAX_VALUE);
         client = session.suspension().block(wait.timeoutMs(), this);

@@ -12,11 +12,11 @@ final class ScriptCacheTest {
     private static final int HEAP_BYTES = 100_000;
     private static final int SCRIPTS = 2000;
 
-    private final ScriptCache cache = new ScriptCache(HEAP_BYTES);
+    private final ScriptCache cache = new ScriptCache(HEAP_BYTES, new ScriptMemory());
 
     private static Script script(int number) {
         byte[] text = ("return '" + "x".repeat(number) + "'").getBytes(StandardCharsets.US_ASCII);
-        return Script.of(RedisTable.sha1(text), LuaString.of(text));
+        return Script.of(RedisTable.sha1(text), LuaString.of(text), new ScriptMemory());
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.granary.persistence.rdb;
 
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -51,6 +52,7 @@ public final class FunctionsPayload {
                             ? "Pre-GA function format not supported" : "given type is not a function", in.position());
                 }
                 in.string(code);
+                HeapRoom.require(code.length());
                 codes.add(code.toArray());
             }
             return codes;

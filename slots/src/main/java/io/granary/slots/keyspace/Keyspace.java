@@ -33,9 +33,6 @@ public final class Keyspace implements AutoCloseable {
     private static final int NO_COPY = -2;
     private static final int HEAPS_MAX = 16;
     private static final int STEPS_OF_A_MOVE = 64;
-    /** Commands may fill one of these parts of the Java heap with their results. */
-    private static final int HEAP_PARTS = 4;
-
     private final NativeMemory memory;
     private final KeyHash keyHash;
     /** The standalone server, or -1 for the cluster, whose keys are a copy; {@link #NO_COPY} for none. */
@@ -54,7 +51,7 @@ public final class Keyspace implements AutoCloseable {
     private final Flush flush;
     private final HiddenSlots hidden = new HiddenSlots();
     private final KeyEvents events = new KeyEvents();
-    private final HeapShare heapShare = new HeapShare(Runtime.getRuntime().maxMemory() / HEAP_PARTS);
+    private final HeapShare heapShare = new HeapShare(HeapLimit.SEARCHES);
 
     /** The number of snapshots that have begun. Only the thread that begins a snapshot changes it. */
     private long snapshots;

@@ -2,6 +2,7 @@ package io.granary.modules.json.path;
 
 import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.DocumentEditor;
+import io.granary.slots.command.HeapRoom;
 import java.util.Arrays;
 
 /**
@@ -17,6 +18,7 @@ public final class Matches {
     static final int NONE = -1;
 
     private static final int INITIAL = 2;
+    private static final int ENTRY_BYTES = 2 * Long.BYTES + Integer.BYTES;
     private static final long INDEX = 0x7FFFFFFFL;
     private static final int INDEX_BITS = 31;
 
@@ -57,7 +59,7 @@ public final class Matches {
         differs = whether;
     }
 
-    /** Whether replicas of the first three releases may select other values. */
+    /** Whether replicas may select other values: those of old releases, or those with a smaller heap. */
     public boolean differFromOldReleases() {
         return differs;
     }
@@ -92,6 +94,7 @@ public final class Matches {
 
     void add(long at, long itsValue, int parent) {
         if (size == values.length) {
+            requireRoom(size);
             values = Arrays.copyOf(values, 2 * size);
             starts = Arrays.copyOf(starts, 2 * size);
             parents = Arrays.copyOf(parents, 2 * size);
@@ -103,6 +106,7 @@ public final class Matches {
 
     int addContainer(long position, long itsContents, int parent) {
         if (containerCount == containers.length) {
+            requireRoom(containerCount);
             containers = Arrays.copyOf(containers, 2 * containerCount);
             contents = Arrays.copyOf(contents, 2 * containerCount);
             containerParents = Arrays.copyOf(containerParents, 2 * containerCount);
@@ -111,6 +115,13 @@ public final class Matches {
         contents[containerCount] = itsContents;
         containerParents[containerCount] = parent;
         return containerCount++;
+    }
+
+    /** Requires room before arrays of this length are doubled. Replicas never need to ask: see {@link #differFromOldReleases()}. */
+    private static void requireRoom(int length) {
+        if (length > PathSearch.VISITS_OF_ANY_NODE) {
+            HeapRoom.require(2L * length * ENTRY_BYTES);
+        }
     }
 
     // -- changes

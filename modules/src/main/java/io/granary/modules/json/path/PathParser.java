@@ -6,6 +6,7 @@ import io.granary.modules.json.path.Condition.Operand;
 import io.granary.modules.json.path.Condition.Operator;
 import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.NativeBytes;
@@ -22,6 +23,10 @@ public final class PathParser {
 
     /** The longest path in bytes. Paths are parsed on the Java heap, which is small. */
     private static final int BYTES_MAX = 64 * 1024;
+
+    /** A request with more arguments may have so many paths that they fill the heap. */
+    private static final int FEW_ARGUMENTS = 16;
+    private static final long BYTES_PER_CHARACTER = 32;
 
     /** The most parentheses and filters within each other. */
     private static final int NESTING_MAX = 128;
@@ -52,6 +57,9 @@ public final class PathParser {
         Request request = call.request();
         if (request.length(argument) > BYTES_MAX) {
             throw new CommandException("ERR a path may have " + BYTES_MAX + " bytes");
+        }
+        if (argument > FEW_ARGUMENTS) {
+            HeapRoom.require(request.length(argument) * BYTES_PER_CHARACTER);
         }
         return parse(request.toBytes(argument), call.settings().streamed());
     }

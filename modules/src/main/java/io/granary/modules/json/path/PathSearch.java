@@ -6,6 +6,7 @@ import io.granary.modules.json.document.Comparisons;
 import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.JsonType;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.memory.Layouts;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -16,16 +17,20 @@ import org.jspecify.annotations.Nullable;
 /** Finds the values that a path selects in a document. */
 public final class PathSearch {
 
-    /**
-     * The most values that a search looks at. A path without {@code ..}, {@code *} and filters looks at a few. With this limit,
-     * no search takes longer than a command that returns a large collection.
-     */
-    static final int VISITS_MAX = 100_000;
+    /** Each node lets a search look at so many values, also a node of an old release. */
+    static final int VISITS_OF_ANY_NODE = 100_000;
+
+    /** The most values that a search looks at. Each may be a match, which lies in the heap. This also limits the time of a search. */
+    private static final int VISITS_MAX = Math.clamp(Runtime.getRuntime().maxMemory() / 512, VISITS_OF_ANY_NODE, 1 << 30);
+
+    /** A longer text is copied only if the heap has room for it. */
+    private static final int SHORT_TEXT_BYTES = 1 << 16;
 
     private static final int INITIAL_DEPTH = 8;
 
     private static final CommandException TOO_MANY_VISITS = new CommandException(
-            "ERR the path visits more than " + VISITS_MAX + " values, use a path that selects a part of the document");
+            "ERR the path visits more than " + VISITS_MAX + " values, use a path that selects a part of the document. "
+                    + "Or start the node with a larger GRANARY_HEAP");
 
     private final Document document;
     private final List<Step> steps;
@@ -84,7 +89,7 @@ public final class PathSearch {
     public static Matches all(Document document, JsonPath path) {
         Shared shared = new Shared();
         Matches found = new PathSearch(document, path.steps(), Integer.MAX_VALUE, shared).from(0);
-        found.differFromOldReleases(shared.single);
+        found.differFromOldReleases(shared.single || shared.visits > VISITS_OF_ANY_NODE);
         return found;
     }
 
@@ -312,6 +317,10 @@ public final class PathSearch {
 
     private static String text(Document of, long at) {
         of.text(at);
+        if (of.textLength() > SHORT_TEXT_BYTES) {
+            // the bytes, and characters of up to two bytes
+            HeapRoom.require(3L * of.textLength());
+        }
         byte[] bytes = of.textMemory().asSlice(of.textOffset(), of.textLength()).toArray(Layouts.BYTE);
         return new String(bytes, StandardCharsets.UTF_8);
     }

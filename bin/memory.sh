@@ -1,0 +1,47 @@
+# Sourced by granary-server: the size of the Java heap.
+
+# memory_of ROOT: sets memory to the megabytes that this process may use. That is the memory of the machine, or the lowest limit of the
+# control groups around the process, such as a container or a unit of systemd. ROOT is the folder with proc and sys.
+memory_of() {
+    if [ -r "$1/proc/meminfo" ]; then
+        read -r _ kilobytes _ < "$1/proc/meminfo"
+        memory=$((kilobytes / 1024))
+    else
+        memory=$(($(sysctl -n hw.memsize 2>/dev/null || echo 1073741824) / 1048576))
+    fi
+    [ -r "$1/proc/self/cgroup" ] || return 0
+    while IFS=: read -r _ controllers group; do
+        case ,$controllers, in
+            ,,) apply_limits "$1/sys/fs/cgroup" "$group" memory.max ;;
+            *,memory,*) apply_limits "$1/sys/fs/cgroup/memory" "$group" memory.limit_in_bytes ;;
+        esac
+    done < "$1/proc/self/cgroup"
+}
+
+# apply_limits FOLDER GROUP FILE: lowers memory to the limits of a control group and of its parents. A container may have its own group in
+# the place of the root. Without a limit, the file says "max" or an enormous number.
+apply_limits() {
+    rest=$2/
+    while [ "$rest" != "${rest%/*}" ]; do
+        rest=${rest%/*}
+        limit=max
+        [ ! -r "$1$rest/$3" ] || read -r limit < "$1$rest/$3" || :
+        case $limit in
+            ''|*[!0-9]*) ;;
+            *) [ $((limit / 1048576)) -ge "$memory" ] || memory=$((limit / 1048576)) ;;
+        esac
+    done
+}
+
+# heap_of ROOT DATABASES: prints the largest heap in megabytes: a quarter of the memory, and 3 MB for each further database of a cluster.
+# The collection of more than 4 GB could take longer than the node timeout. Above 9999 databases, GRANARY_HEAP has to be set.
+heap_of() {
+    memory_of "$1"
+    heap=$((memory / 4))
+    [ $heap -ge 48 ] || heap=48
+    [ $heap -le 4096 ] || heap=4096
+    case $2 in
+        ''|0*|*[!0-9]*|?????*) echo $heap ;;
+        *) echo $((heap + ($2 - 1) * 3)) ;;
+    esac
+}

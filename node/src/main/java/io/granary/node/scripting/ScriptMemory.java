@@ -1,0 +1,47 @@
+package io.granary.node.scripting;
+
+import io.granary.lua.LuaError;
+import io.granary.lua.LuaString;
+import io.granary.lua.interpreter.Chunk;
+import io.granary.slots.keyspace.JavaHeap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The Java heap, as all scripts of a node share it. A measurement does not show an object that another thread is about to allocate. So a
+ * thread gets a promise before a large allocation, and releases it afterwards. From any thread.
+ */
+final class ScriptMemory {
+
+    private static final long SMALL_SCRIPT_BYTES = 1 << 20;
+
+    private final AtomicLong promised = new AtomicLong();
+
+    /**
+     * Promises room for an allocation, or throws a {@link LuaError}.
+     *
+     * @param earlierBytes how much the script may have allocated so far
+     */
+    void promise(long bytes, long earlierBytes) {
+        boolean small = earlierBytes + bytes <= SMALL_SCRIPT_BYTES;
+        long all = promised.addAndGet(bytes);
+        if (!(small ? JavaHeap.hasRoom(bytes) : JavaHeap.hasRoomForLargeScript(all))) {
+            release(bytes);
+            throw new LuaError("not enough memory for scripts in the Java heap. " + JavaHeap.ADVICE);
+        }
+    }
+
+    void release(long bytes) {
+        promised.addAndGet(-bytes);
+    }
+
+    /** Parses a text from an offset on. Throws a {@link LuaError} if it is invalid, or if there is no room for it. */
+    Chunk parse(LuaString text, int from, String name) {
+        long bytes = Chunk.bytesToParse(text);
+        promise(bytes, 0);
+        try {
+            return Chunk.parse(text.substring(from, text.length()), name);
+        } finally {
+            release(bytes);
+        }
+    }
+}

@@ -1,0 +1,210 @@
+package io.granary.node.limits;
+
+import static io.granary.node.limits.Requests.KB;
+import static io.granary.node.limits.Requests.MB;
+import static io.granary.node.limits.Requests.each;
+import static io.granary.node.limits.Requests.error;
+import static io.granary.node.limits.Requests.firstError;
+import static io.granary.node.limits.Requests.names;
+import static io.granary.node.limits.Requests.reply;
+import static io.granary.node.limits.Requests.text;
+import static io.granary.node.limits.Requests.unless;
+import static io.granary.node.limits.Requests.words;
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.conformance.TestNode;
+import io.granary.node.conformance.Wire;
+import io.granary.node.limits.LimitsPage.Row;
+import io.granary.resp.Frame;
+import java.io.UncheckedIOException;
+import java.util.Set;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestFactory;
+
+/** Tries each limit of the manual that does not depend on the heap. Each attempt has a new node. */
+final class FixedLimitsTest {
+
+    private static final Set<String> LARGE = Set.of("scripts of `SCRIPT LOAD`", "results of `FT.SUGGET`", "results of `VSIM`");
+    private static final String DICTIONARY = "words in a dictionary of a cluster";
+
+    @TestFactory
+    Stream<DynamicTest> eachLimitIsAsTheManualSays() {
+        return tests(false);
+    }
+
+    @TestFactory
+    @Tag("soak")
+    Stream<DynamicTest> eachLargeLimitIsAsTheManualSays() {
+        return tests(true);
+    }
+
+    private static Stream<DynamicTest> tests(boolean large) {
+        return LimitsPage.rows().stream().filter(row -> !row.ofHeap() && LARGE.contains(row.limit()) == large)
+                .map(row -> DynamicTest.dynamicTest(row.limit(), () -> row.check(0, slack(row), size -> attempt(row.limit(), size))));
+    }
+
+    /** These limits also count headers, or some bytes for each argument. */
+    private static long slack(Row row) {
+        return switch (row.limit()) {
+            case "unfinished request", "unsent messages of a subscriber", "all arguments of `CONFIG` or `ACL`", "arguments of `FT.CREATE`",
+                    "fields of one keyspace event" -> 4 * KB;
+            default -> 0;
+        };
+    }
+
+    private static String attempt(String limit, long size) {
+        try (TestNode node = TestNode.start("--cluster-enabled", limit.equals(DICTIONARY) ? "yes" : "no"); Wire client = Wire.to(node)) {
+            return new Attempt(node, client).refusal(limit, size);
+        }
+    }
+
+    private record Attempt(TestNode node, Wire client) {
+
+        String refusal(String limit, long size) {
+            return switch (limit) {
+                case "clients" -> lowered("maxclients", 3, size, this::connect);
+                case "argument or value" -> lowered("proto-max-bulk-len", MB, size, this::announceValue);
+                case "unfinished request" -> lowered("client-query-buffer-limit", MB, size, this::sendInParts);
+                case "unsent messages of a subscriber" -> publish(size);
+                case "channel, pattern or watched key" -> error(client, "PUBLISH", text(size), "message");
+                case "arguments of a command without keys" -> error(client, words("PUBSUB NUMSUB", each(size - 2, _ -> "c")));
+                case "all arguments of `CONFIG` or `ACL`" -> error(client, words("CONFIG GET", names(size, 0)));
+                case "name of a client" -> error(client, "CLIENT", "SETNAME", text(size));
+                case "key with keyspace events" -> event("E$", "__keyevent@0__:set", "SET", text(size), "v");
+                case "fields of one keyspace event" -> event("Sh", "__subkeyspace@0__:k", "HSET", "k", text(size), "v");
+                case "memory groups beside `default`" ->
+                        firstError(client, size, i -> words("CONFIG SET memory-group", "g" + i + " pattern " + i + ":* limit 1mb"));
+                case "scripts of `SCRIPT LOAD`" ->
+                        names(size, 2).map(name -> error(client, "SCRIPT", "LOAD", "--" + name)).collect(joining());
+                case "error, status or log line of a script" ->
+                        unless(reply(client, "EVAL", "return {ok = ARGV[1]}", "0", text(size)).text().length() == size);
+
+                case "arrays and objects within each other" ->
+                        error(client, "JSON.SET", "k", "$", "[".repeat((int) size) + "]".repeat((int) size));
+                case "steps of a path" -> error(client, "JSON.GET", "k", "$" + ".a".repeat((int) size));
+                case "length of a path" -> error(client, "JSON.GET", "k", "$." + text(size - 2));
+
+                case "fields of an index" -> create(each(size, i -> "f" + i + " NUMERIC").collect(joining(" ")));
+                case "`TEXT` fields of an index" -> create(each(size, i -> "f" + i + " TEXT").collect(joining(" ")));
+                case "components of a vector field" -> create("v VECTOR FLAT 6 TYPE FLOAT32 DISTANCE_METRIC L2 DIM " + size);
+                case "arguments of `FT.CREATE`" -> error(client, "FT.CREATE", "i", "PREFIX", "1", text(size), "SCHEMA", "f", "TAG");
+                case "query" -> create("f TEXT") + error(client, "FT.SEARCH", "i", " ".repeat((int) size - 1) + "a");
+                case "value of a field" -> find("f TEXT", "*", "f", text(size));
+                case "texts of a key" ->
+                        find("a TEXT b TEXT c TEXT", "*", "a", text(12 * MB), "b", text(12 * MB), "c", text(size - 24 * MB));
+                case "word" -> find("f TEXT", "xx*", "f", text(size));
+                case "tag" -> find("f TAG", "*", "f", text(size));
+                case "tags in a field" -> find("f TAG", "*", "f", each(size, Integer::toString).collect(joining(",")));
+                case "points of a shape" -> find("f GEOSHAPE FLAT", "*", "f",
+                        each(size - 1, i -> i + " " + i * i).collect(joining(",", "POLYGON((", ",0 0))")));
+                case "rows of a search" -> create("f TAG") + error(client, words("FT.SEARCH i * LIMIT 0 " + size));
+                case "synonyms of an index" -> create("f TEXT") + error(client, words("FT.SYNUPDATE i g", each(size, i -> "w" + i)));
+                case DICTIONARY -> addToDictionary(size);
+                case "open cursors of an index" -> openCursors(size);
+                case "results of `FT.SUGGET`" -> firstError(client, size, i -> words("FT.SUGADD k w" + i + " 1"))
+                        + returns(size, "FT.SUGGET k w MAX " + size);
+
+                case "components of a vector" -> error(client, "VADD", "k", "FP32", text(4 * size), "e");
+                case "factors of a projection (`REDUCE`): its two dimensions, multiplied" ->
+                        error(client, words("VADD k REDUCE " + Math.ceilDiv(size, 8 * KB) + " FP32", "0".repeat(32 * KB), "e"));
+                case "filter expression" -> filter("{\"a\":1}", " ".repeat((int) size - 2) + ".a");
+                case "text or list in the attributes" -> filter("{\"a\":\"" + text(size) + "\"}", ".a != 'y'");
+                case "results of `VSIM`" ->
+                        firstError(client, size, i -> words("VADD k VALUES 2 " + i % 1000 + " " + (1 + i / 1000) + " e" + i + " M 4 EF 1"))
+                                + returns(size, "VSIM k VALUES 2 1 1 TRUTH COUNT " + size);
+                default -> throw new AssertionError("no test tries the limit of " + limit);
+            };
+        }
+
+        /** Lowers a directive, and the size by the same amount. So the attempt is small, but a wrong default in the manual still shows. */
+        private String lowered(String directive, long value, long size, LongFunction<String> attempt) {
+            long standard = Long.parseLong(reply(client, "CONFIG", "GET", directive).items().get(1).text());
+            reply(client, "CONFIG", "SET", directive, Long.toString(value));
+            return attempt.apply(size - standard + value);
+        }
+
+        /** Opens connections until there are so many. */
+        private String connect(long count) {
+            if (count <= 1) {
+                return "";
+            }
+            try (Wire further = Wire.to(node)) {
+                return error(further, "PING") + connect(count - 1);
+            }
+        }
+
+        /** The node refuses a value when it reads its length. */
+        private String announceValue(long bytes) {
+            client.send("*2\r\n$4\r\nECHO\r\n$" + bytes + "\r\n" + (bytes > MB ? "" : text(bytes) + "\r\n"));
+            return client.frame() instanceof Frame.ErrorFrame error ? error.message() : "";
+        }
+
+        private String sendInParts(long bytes) {
+            return unlessClosed(() -> reply(client, words("EXISTS", names(bytes, 0))));
+        }
+
+        private String publish(long bytes) {
+            try (Wire subscriber = Wire.to(node)) {
+                reply(subscriber, "SUBSCRIBE", "c");
+                reply(client, "PUBLISH", "c", text(bytes));
+                return unlessClosed(subscriber::frame);
+            }
+        }
+
+        private static String unlessClosed(Runnable exchange) {
+            try {
+                exchange.run();
+                return unless(true);
+            } catch (UncheckedIOException _) {
+                return unless(false);
+            }
+        }
+
+        private String event(String classes, String channel, String... request) {
+            reply(client, "CONFIG", "SET", "notify-keyspace-events", classes);
+            try (Wire subscriber = Wire.to(node)) {
+                reply(subscriber, "SUBSCRIBE", channel);
+                reply(client, request);
+                reply(client, "PUBLISH", channel, "end");
+                return unless(!subscriber.frame().items().getLast().text().equals("end"));
+            }
+        }
+
+        private String create(String schema) {
+            return error(client, words("FT.CREATE i SCHEMA " + schema));
+        }
+
+        /** Whether a query finds a hash with these fields and values. */
+        private String find(String schema, String query, String... fields) {
+            assertThat(create(schema)).isEmpty();
+            reply(client, words("HSET k", fields));
+            return unless(reply(client, "FT.SEARCH", "i", query, "NOCONTENT").items().size() == 2);
+        }
+
+        private String addToDictionary(long count) {
+            reply(client, words("CLUSTER ADDSLOTSRANGE 0 16383"));
+            await().until(() -> client.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+            return error(client, words("FT.DICTADD d", each(count, i -> "w" + i)));
+        }
+
+        private String openCursors(long count) {
+            return create("f TAG") + firstError(client, 3, i -> words("HSET k" + i + " f v"))
+                    + firstError(client, count, _ -> words("FT.AGGREGATE i * LOAD 1 f WITHCURSOR COUNT 1"));
+        }
+
+        private String returns(long count, String request) {
+            return unless(reply(client, words(request)).items().size() == count);
+        }
+
+        private String filter(String attributes, String expression) {
+            reply(client, words("VADD k VALUES 1 1 e SETATTR", attributes));
+            Frame found = client.request(words("VSIM k VALUES 1 1 FILTER", expression)).frame();
+            return found instanceof Frame.ErrorFrame error ? error.message() : unless(!found.items().isEmpty());
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package io.granary.slots.command;
+
+import io.granary.resp.Request;
+import io.granary.slots.keyspace.HeapLimit;
+import io.granary.slots.keyspace.HeapShare;
+import io.granary.slots.keyspace.JavaHeap;
+
+/** What a command calls before it puts much on the Java heap. Each method throws the error for the client if there is no room. */
+public final class HeapRoom {
+
+    private static final CommandException FULL = new CommandException("OOM the Java heap has no room for this request. " + JavaHeap.ADVICE);
+
+    /** The arguments of a shorter request are copied without a measurement. */
+    private static final int SHORT_REQUEST_BYTES = 1024;
+
+    private HeapRoom() {}
+
+    /** Requires room for so many further bytes. This takes about a microsecond. */
+    public static void require(long bytes) {
+        if (!JavaHeap.hasRoom(bytes)) {
+            throw FULL;
+        }
+    }
+
+    /** Requires that a size in bytes is within a limit. */
+    public static void requireWithin(HeapLimit limit, long bytes) {
+        if (bytes > limit.bytes()) {
+            throw new CommandException(limit.refusal());
+        }
+    }
+
+    /** Takes a part of a share. */
+    public static void take(HeapShare share, long bytes) {
+        if (!share.take(bytes)) {
+            throw share.taken() + bytes > share.bytes() ? new CommandException(share.refusal()) : FULL;
+        }
+    }
+
+    /** A copy of an argument, for a command that keeps any number of them. */
+    public static byte[] copy(Request request, int argument) {
+        if (request.extent() > SHORT_REQUEST_BYTES) {
+            require(Math.min(request.length(argument), Request.COPY_BYTES_MAX));
+        }
+        return request.toBytes(argument);
+    }
+}

@@ -1,0 +1,65 @@
+package io.granary.slots.keyspace;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryType;
+import java.lang.management.MemoryUsage;
+import java.util.List;
+
+/**
+ * Tells whether the Java heap has room for what a request is about to put there. A node with a full heap ends.
+ *
+ * <p>Each {@link HeapLimit} keeps one kind of request from taking the heap from all others. But together they allow more than the heap has,
+ * and only the garbage collector knows how much a script keeps. So this class measures. Objects that stay alive end up in the old
+ * generation. If it is too full, the class runs a collection, and measures again. The rest of the old generation and the young one are the
+ * reserve for all that threads allocate between two measurements. From any thread.
+ */
+public final class JavaHeap {
+
+    /** The end of each error about the heap. */
+    public static final String ADVICE = "Start the node with a larger GRANARY_HEAP";
+
+    /** The part of the old generation that requests may fill. */
+    private static final double FULL = 0.85;
+
+    /** The part that large scripts may fill. It leaves room for small scripts and for other requests. */
+    private static final double FULL_FOR_SCRIPTS = 0.75;
+
+    private static final List<MemoryPoolMXBean> OLD_GENERATIONS = ManagementFactory.getMemoryPoolMXBeans().stream()
+            .filter(pool -> pool.getType() == MemoryType.HEAP)
+            .filter(pool -> pool.getName().contains("Old") || pool.getName().contains("Tenured")).toList();
+
+    private JavaHeap() {}
+
+    /** Whether there is room for so many further bytes. */
+    public static boolean hasRoom(long bytes) {
+        return hasRoom(bytes, FULL, false);
+    }
+
+    /** Whether there is room for so many further bytes of a script that is already large. Such a script may keep all young objects, too. */
+    public static boolean hasRoomForLargeScript(long bytes) {
+        return hasRoom(bytes, FULL_FOR_SCRIPTS, true);
+    }
+
+    private static boolean hasRoom(long bytes, double level, boolean withYoung) {
+        if (bytes > Runtime.getRuntime().maxMemory() * level) {
+            return false;
+        }
+        if (fits(bytes, level, withYoung)) {
+            return true;
+        }
+        System.gc();
+        return fits(bytes, level, withYoung);
+    }
+
+    private static boolean fits(long bytes, double level, boolean withYoung) {
+        for (MemoryPoolMXBean pool : OLD_GENERATIONS) {
+            MemoryUsage old = pool.getUsage();
+            long used = withYoung ? Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory() : old.getUsed();
+            if (old.getMax() > 0 && used + bytes > old.getMax() * level) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

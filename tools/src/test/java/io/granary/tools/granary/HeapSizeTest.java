@@ -1,0 +1,42 @@
+package io.granary.tools.granary;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The heap that {@code bin/granary-server} chooses, with the files of Linux in a folder. */
+class HeapSizeTest {
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            a machine              | 8  | 0::/user.slice              | user.slice/memory.max               | max                 | 2048
+            a large machine        | 64 | 0::/                        | memory.max                          | max                 | 4096
+            a container            | 8  | 0::/                        | memory.max                          | 268435456           | 64
+            a tiny container       | 8  | 0::/                        | memory.max                          | 134217728           | 48
+            a unit of systemd      | 8  | 0::/system.slice/g.service  | system.slice/g.service/memory.max   | 2147483648          | 512
+            a slice of systemd     | 8  | 0::/system.slice/g.service  | system.slice/memory.max             | 1073741824          | 256
+            a container, version 1 | 8  | 4:memory:/docker/1f         | memory/memory.limit_in_bytes        | 536870912           | 128
+            a unit, version 1      | 8  | 4:cpu,memory:/g.service     | memory/g.service/memory.limit_in_bytes | 536870912        | 128
+            no limit, version 1    | 8  | 4:memory:/                  | memory/memory.limit_in_bytes        | 9223372036854771712 | 2048
+            """)
+    void theHeapIsAQuarterOfTheMemory(String place, long machineGb, String group, String file, String limit, String heapMb,
+            @TempDir Path root) throws IOException {
+        write(root.resolve("proc/meminfo"), "MemTotal:       " + (machineGb << 20) + " kB\nMemFree:        1 kB");
+        write(root.resolve("proc/self/cgroup"), "9:name=systemd:/\n" + group);
+        write(root.resolve("sys/fs/cgroup").resolve(file), limit);
+        Process shell = new ProcessBuilder("sh", "-euc", ". ../bin/memory.sh; heap_of \"$0\" 1", root.toString())
+                .redirectErrorStream(true).start();
+        assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8)).as(place).isEqualTo(heapMb + "\n");
+    }
+
+    private static void write(Path file, String text) throws IOException {
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, text + "\n");
+    }
+}
