@@ -60,7 +60,7 @@ class PackagesTest {
         }
     }
 
-    private static Path built(String pattern) throws IOException {
+    static Path built(String pattern) throws IOException {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(TestDistribution.built().getParent(), pattern)) {
             Iterator<Path> found = files.iterator();
             assertThat(found).as("the build has made %s", pattern).hasNext();
