@@ -155,7 +155,7 @@ public final class Node implements Server {
     private MetricsRoutes metricsRoutes(StandaloneServers standalone) {
         return new MetricsRoutes(
                 observability.page()::text, new Liveness(condition, loops),
-                new Readiness(condition, copies.replication(), peers::view, base.shutdown()),
+                new Readiness(condition, copies.replication(), peers::view, peers.formation()::isUnderWay, base.shutdown()),
                 standalone::isHere, base.faults());
     }
 
@@ -290,7 +290,7 @@ public final class Node implements Server {
         condition.loading(false);
         tasks.start();
         copies.replication().start();
-        peers.formation().start();
+        peers.formation().start(() -> copies.replication().state().connected());
         features.forEach(NodeFeature::serving);
     }
 

@@ -94,6 +94,9 @@ final class ClusterDirectives {
                     "The zone, data center or rack in which the node runs. Clients can read from the nearest zone. "
                             + "Blanks and special characters become hyphens.")
                     .effective().ofNode(),
+            of("machine-name", FreeText.optional(TextRule.HOSTNAME), "",
+                    "The machine on which the node runs, if its address does not show this, as in a container. Replicas get a primary "
+                            + "on another machine (Granary).").fixed().effective(),
             choice("cluster-preferred-endpoint-type", "ip",
                     "Whether redirects and CLUSTER SLOTS contain the addresses or the host names of nodes.", "ip", "hostname",
                     "unknown-endpoint").effective(),

@@ -14,7 +14,9 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Brings this node into the cluster of its seeds, step by step. Then it watches for members whose address or ID has changed. It has its
@@ -22,6 +24,9 @@ import java.util.stream.IntStream;
  *
  * <p>The steps begin when the process starts and end when the node is in the cluster. So a node that an operator removes from the
  * cluster stays out until it is restarted.
+ *
+ * <p>A node with a {@code machine-name} takes one more step after each start: as a replica, it takes over if this spreads the primaries
+ * over the machines. A scheduler does not know which pods are primaries, and each restart moves a primary to another machine.
  */
 public final class ClusterFormation implements AutoCloseable {
 
@@ -37,17 +42,23 @@ public final class ClusterFormation implements AutoCloseable {
     private static final int LOOKS_BETWEEN_SURVEYS_MOST = 10;
     private static final long REMINDER_MS = 30_000;
     private static final long END_MS = 5000;
+    /** As long as a manual failover may take. */
+    private static final long TAKEOVER_MS = 5000;
 
     private final ClusterServices cluster;
     private final BooleanSupplier holdsKeys;
     private final FormationSettings settings;
     private final FormationPlan plan;
     private final TextSetting announcedIp;
+    private final String machine;
+    /** Whether the operator leaves it to this node where its primary runs. */
+    private final BooleanSupplier mayTakeOver;
     private final Clock clock;
     private final NodeLog log;
     private final SeedSurvey seeds;
     private final SeedPlaces places = new SeedPlaces();
-    private final Thread thread;
+    private volatile @Nullable Thread thread;
+    private volatile boolean underWay;
     private String heldUpBy = "";
     private long toldNanos;
 
@@ -60,17 +71,29 @@ public final class ClusterFormation implements AutoCloseable {
         this.clock = clock;
         this.log = log;
         settings = FormationSettings.of(configuration);
-        plan = new FormationPlan(settings);
+        machine = configuration.text(Machines.DIRECTIVE).value();
+        plan = new FormationPlan(settings, machine);
+        mayTakeOver = () -> !configuration.flag("cluster-replica-no-failover").value()
+                && configuration.text("cluster-preferred-zone").value().isEmpty();
         announcedIp = configuration.text("cluster-announce-ip");
         seeds = new SeedSurvey(settings.seeds(), nodes, clock);
-        thread = Thread.ofPlatform().daemon().name("cluster-formation").unstarted(this::run);
+        underWay = cluster.enabled() && !settings.seeds().isEmpty();
     }
 
-    /** Starts the thread. Call this when the node serves clients, because seeds ask each other. */
-    public void start() {
-        if (cluster.enabled() && !settings.seeds().isEmpty()) {
-            thread.start();
+    /**
+     * Starts the thread. Call this when the node serves clients, because seeds ask each other.
+     *
+     * @param inSync whether this node is a replica that applies the stream of its primary
+     */
+    public void start(BooleanSupplier inSync) {
+        if (underWay) {
+            thread = Thread.ofPlatform().daemon().name("cluster-formation").start(() -> run(inSync));
         }
+    }
+
+    /** Whether this node may still change its role by itself. From any thread. */
+    public boolean isUnderWay() {
+        return underWay;
     }
 
     /** Whether a seed was found at this address. From any thread. */
@@ -78,13 +101,18 @@ public final class ClusterFormation implements AutoCloseable {
         return seeds.isSeed(address);
     }
 
-    private void run() {
+    private void run(BooleanSupplier inSync) {
         try {
             form();
+            if (!machine.isEmpty()) {
+                spreadPrimaries(inSync);
+            }
+            underWay = false;
             lookAfterMembers();
         } catch (InterruptedException _) {
             // the node ends
         } catch (RuntimeException | Error fault) {
+            underWay = false;
             log.warning("This node does not form a cluster any more, nor find members that have moved", fault);
         }
     }
@@ -104,6 +132,23 @@ public final class ClusterFormation implements AutoCloseable {
             pauseMs = idle == 0 ? FIRST_PAUSE_MS
                     : idle > SOON_LOOKS ? LATER_PAUSE_MS : Math.min(LONGEST_PAUSE_MS, pauseMs + pauseMs / 4);
             cluster.await(view -> !FormationPlan.standings(view).equals(known), pauseMs);
+        }
+    }
+
+    private void spreadPrimaries(BooleanSupplier inSync) throws InterruptedException {
+        // a replica without the data would make its primary pause the writes in vain
+        Predicate<ClusterView> serves = view -> view.ok() && (view.myself().isPrimary() || inSync.getAsBoolean());
+        while (!serves.test(cluster.await(serves, LOOK_MS))) {
+            if (lacksMembers(cluster.view())) {
+                findMembers();
+            }
+        }
+        List<SeedReport> reports = survey();
+        if (mayTakeOver.getAsBoolean() && new Machines(machine, cluster.view(), reports).spreadsPrimariesByTakingOver()) {
+            log.notice("Taking over, because the machine of the primary has more primaries than " + machine);
+            if (ask(new OperatorRequest.Failover(OperatorRequest.FailoverKind.AGREED))) {
+                cluster.await(view -> view.myself().isPrimary(), TAKEOVER_MS);
+            }
         }
     }
 
@@ -211,10 +256,14 @@ public final class ClusterFormation implements AutoCloseable {
             long looksBetween = 1;
             while (lacksMembers(cluster.await(view -> !lacksMembers(view), LOOK_MS * looksBetween))) {
                 looksBetween = Math.min(LOOKS_BETWEEN_SURVEYS_MOST, looksBetween + 1);
-                FormationPlan.strays(cluster.view(), survey()).forEach(this::meet);
-                places.retired(cluster.view()).forEach(this::forget);
+                findMembers();
             }
         }
+    }
+
+    private void findMembers() throws InterruptedException {
+        FormationPlan.strays(cluster.view(), survey()).forEach(this::meet);
+        places.retired(cluster.view()).forEach(this::forget);
     }
 
     private static boolean lacksMembers(ClusterView view) {
@@ -224,9 +273,11 @@ public final class ClusterFormation implements AutoCloseable {
     /** Stops the thread. Call this before the data is freed. */
     @Override
     public void close() {
-        thread.interrupt();
         try {
-            thread.join(END_MS);
+            if (thread != null) {
+                thread.interrupt();
+                thread.join(END_MS);
+            }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }

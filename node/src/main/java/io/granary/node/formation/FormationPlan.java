@@ -9,9 +9,9 @@ import io.granary.node.formation.SeedReport.Told;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>THE IDEA. There is no coordinator. Each node asks the seeds who they are (CLUSTER NODES) and changes only itself, by
  * requests that an operator might make. It finds its place in the list by its own ID among the answers. That place decides
  * its role: the first P seeds are primaries with equal shares of the slots, and the seeds after them are their replicas in
- * turn. If the seeds run in several zones, {@link ReplicaPlacement} gives each primary a replica in another zone.
+ * turn. If the seeds run in several zones or on several machines, {@link ReplicaPlacement} gives each primary a replica in another one.
  *
  * <p>THE FOUNDER. The first seed of the list founds the cluster by taking the first share of the slots: one change, on its
  * own disk. It does so only when all P*(1+R) seeds answer, are configured alike, and are blank: they know no other node and
@@ -49,7 +49,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class FormationPlan {
 
+    /** How often a new replica waits for the answers of all seeds before it chooses its primary without them. */
+    private static final int WAITS_FOR_SEEDS_MAX = 60;
+
     private final FormationSettings settings;
+    private final String machine;
 
     /**
      * This node's index in the list of seeds, once it was found. It is stored, because this node may be too busy to answer itself
@@ -57,19 +61,22 @@ final class FormationPlan {
      */
     private int ownPlace = -1;
 
-    /** The zone of each seed, as it was told last; empty when unknown. */
-    private final String[] zones;
+    /** The location of each seed that has ever answered, by its place in the list. */
+    private final Map<Integer, Location> locations = new HashMap<>();
+    private int waitsForSeeds;
 
-    FormationPlan(FormationSettings settings) {
+    /** @param machine the {@code machine-name} of this node; empty if it has none */
+    FormationPlan(FormationSettings settings, String machine) {
         this.settings = settings;
-        zones = new String[settings.seeds().size()];
-        Arrays.fill(zones, "");
+        this.machine = machine;
     }
 
     /** The next step of a node that is not in the cluster yet. {@code reports} are in the order of the seeds. */
     Step next(ClusterView view, List<SeedReport> reports) {
         for (int i = 0; i < reports.size(); i++) {
-            zones[i] = reports.get(i) instanceof Told told ? told.zone() : zones[i];
+            if (reports.get(i) instanceof Told told) {
+                locations.put(i, Location.of(told.zone(), told.machine(), settings.seeds().get(i).host()));
+            }
         }
         NodeView me = view.myself();
         SlotSet mine = view.ownedBy(me);
@@ -190,6 +197,12 @@ final class FormationPlan {
         if (settings.replicasEach() == 0) {
             return new Step.Done("a primary without slots");
         }
+        int silent = IntStream.range(0, settings.founders()).filter(seed -> reports.get(seed) instanceof Silent).findFirst().orElse(-1);
+        // All replicas must compute the same placement. The name of a new pod may reach this node later than the founder.
+        if (silent >= 0 && !machine.isEmpty() && view.nodes().stream().noneMatch(FormationPlan::isLost)
+                && waitsForSeeds++ < WAITS_FOR_SEEDS_MAX) {
+            return new Step.Wait(missing(silent, reports));
+        }
         int place = place(view.myself(), reports);
         NodeView wished = wished(view, place, reports);
         if (wished != null && replicas(wished, view, reports) < settings.replicasEach()) {
@@ -200,7 +213,7 @@ final class FormationPlan {
                 return new Step.Wait("slot " + slot + " has no owner yet");
             }
         }
-        List<NodeView> lacking = leastCrowded(lacking(view, reports), view);
+        List<NodeView> lacking = leastCrowded(lacking(view, reports), view, new Machines(machine, view, reports));
         if (lacking.isEmpty()) {
             // An unreachable node may be about to be replaced, and then a replica is missing.
             return view.nodes().stream().anyMatch(FormationPlan::isLost)
@@ -225,21 +238,17 @@ final class FormationPlan {
         List<Integer> founders = IntStream.range(0, settings.founders()).boxed().toList();
         return Objects.requireNonNull(ReplicaPlacement.of(
                 founders.subList(0, settings.primaries()), founders.subList(settings.primaries(), founders.size()),
-                seed -> new Location(zones[seed], settings.seeds().get(seed).host())).get(place));
+                seed -> locations.getOrDefault(seed, new Location("", settings.seeds().get(seed).host()))).get(place));
     }
 
     /** Those of these primaries whose shards have the least in common with this node's zone and host. */
-    private static List<NodeView> leastCrowded(List<NodeView> primaries, ClusterView view) {
+    private static List<NodeView> leastCrowded(List<NodeView> primaries, ClusterView view, Machines machines) {
         Map<NodeView, Long> crowding = new LinkedHashMap<>();
         primaries.forEach(primary -> crowding.put(primary, ReplicaPlacement.crowding(
-                location(view.myself()), location(primary),
-                view.replicasOf(primary.id()).stream().map(FormationPlan::location).toList())));
+                machines.location(view.myself()), machines.location(primary),
+                view.replicasOf(primary.id()).stream().map(machines::location).toList())));
         long least = crowding.values().stream().mapToLong(Long::longValue).min().orElse(0);
         return crowding.entrySet().stream().filter(each -> each.getValue() == least).map(Map.Entry::getKey).toList();
-    }
-
-    private static Location location(NodeView node) {
-        return new Location(node.zone(), node.ip());
     }
 
     /** The primaries with the fewest replicas, unless all have as many as configured. The order is the same on all nodes. */

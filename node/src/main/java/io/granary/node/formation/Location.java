@@ -8,6 +8,11 @@ package io.granary.node.formation;
  */
 public record Location(String zone, String host) {
 
+    /** The location of a node with this {@code machine-name}. If the name is empty, the node's address stands for its machine. */
+    public static Location of(String zone, String machine, String address) {
+        return new Location(zone, machine.isEmpty() ? address : machine);
+    }
+
     boolean sharesZone(Location other) {
         return !zone.isEmpty() && zone.equals(other.zone);
     }

@@ -37,7 +37,7 @@ record SeedQuestion(InetAddress address, int port, Clock clock, long deadline) {
     private SeedReport ask(NodeConnection connection) throws IOException {
         List<String> directives = new ArrayList<>(List.of("CONFIG", "GET"));
         directives.addAll(FormationSettings.DIRECTIVES);
-        directives.add(ZONE);
+        directives.addAll(List.of(ZONE, Machines.DIRECTIVE));
         Frame settings = connection.ask(leftMs(), RequestEncoder.encode(directives.toArray(String[]::new)));
         if (settings.isError() && !connection.isOpen()) {
             // a node in protected mode replies with the reason and closes the connection
@@ -46,7 +46,8 @@ record SeedQuestion(InetAddress address, int port, Clock clock, long deadline) {
         Map<String, String> values = values(settings);
         return switch (connection.ask(leftMs(), RequestEncoder.encode("CLUSTER", "NODES"))) {
             case Frame.Bulk nodes -> new Told(
-                    IpAddress.text(address), port, plan(values), values.getOrDefault(ZONE, ""), Member.parse(nodes.text()));
+                    IpAddress.text(address), port, plan(values), values.getOrDefault(ZONE, ""), values.getOrDefault(Machines.DIRECTIVE, ""),
+                    Member.parse(nodes.text()));
             case Frame.ErrorFrame error -> new Silent(error.text());
             case Frame other -> new Silent("unexpected reply: " + other.getClass().getSimpleName());
         };

@@ -15,9 +15,10 @@ sealed interface SeedReport {
      * @param port    its port for clients
      * @param plan    the seed's own {@link FormationSettings#text}, empty where it has none
      * @param zone    its availability zone, empty where it has none
+     * @param machine its {@code machine-name}, empty where it has none
      * @param members the nodes that it knows, itself among them
      */
-    record Told(String ip, int port, String plan, String zone, List<Member> members) implements SeedReport {
+    record Told(String ip, int port, String plan, String zone, String machine, List<Member> members) implements SeedReport {
         public Told {
             members = List.copyOf(members);
         }

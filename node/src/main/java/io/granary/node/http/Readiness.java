@@ -7,6 +7,7 @@ import io.granary.node.process.Shutdown;
 import io.granary.node.replication.LinkPhase;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationState;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -18,17 +19,21 @@ public final class Readiness {
     private final NodeCondition condition;
     private final Replication replication;
     private final Supplier<ClusterView> view;
+    private final BooleanSupplier choosesRole;
     private final Shutdown shutdown;
 
     /**
      * Creates the check.
      *
      * @param view the cluster view; null without a cluster
+     * @param choosesRole whether the node is still on its way into the cluster of its seeds
      */
-    public Readiness(NodeCondition condition, Replication replication, Supplier<ClusterView> view, Shutdown shutdown) {
+    public Readiness(
+            NodeCondition condition, Replication replication, Supplier<ClusterView> view, BooleanSupplier choosesRole, Shutdown shutdown) {
         this.condition = condition;
         this.replication = replication;
         this.view = view;
+        this.choosesRole = choosesRole;
         this.shutdown = shutdown;
     }
 
@@ -52,6 +57,13 @@ public final class Readiness {
                     ? "a full sync with the primary is under way" : "the link to the primary is down";
         }
         ClusterView cluster = view.get();
-        return cluster != null && !cluster.ok() ? "the cluster is down. " + Service.of(cluster).text() : "";
+        if (cluster == null) {
+            return "";
+        }
+        if (!cluster.ok()) {
+            return "the cluster is down. " + Service.of(cluster).text();
+        }
+        // An update takes a ready node for a copy of its shard. A node that has lost its volume is none before it follows a primary.
+        return choosesRole.getAsBoolean() && cluster.ownedBy(cluster.myself()).isEmpty() ? "choosing its role in the cluster" : "";
     }
 }

@@ -71,6 +71,10 @@ public final class ServerSection implements InfoSection {
             out.field("shutdown_in_milliseconds", ms);
         }
         listeners(out);
+        String machine = configuration.text("machine-name").value();
+        if (!machine.isEmpty()) {
+            out.field("machine_name", machine);
+        }
         out.field("granary_version", Version.GRANARY);
         out.field("granary_commit", Build.COMMIT);
     }

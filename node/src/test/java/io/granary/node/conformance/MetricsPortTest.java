@@ -173,6 +173,19 @@ class MetricsPortTest {
         }
     }
 
+    /** The second seed never answers, so the new node does not choose its primary. */
+    @Test
+    void aMemberThatIsNoCopyOfItsShardYetIsNotReady() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(1);
+                TestNode node = TestNode.start("--cluster-enabled", "yes", "--machine-name", "one", "--cluster-init-primaries", "1",
+                        "--cluster-init-replicas", "1",
+                        "--cluster-seed-nodes", "127.0.0.1:" + cluster.node(0).port() + ",127.0.0.1:" + NodePorts.next());
+                Connection client = node.connect()) {
+            int port = Scrape.open(client);
+            await().untilAsserted(() -> assertThat(Scrape.get(port, "/readyz").body()).isEqualTo("choosing its role in the cluster\n"));
+        }
+    }
+
     @Test
     @Tag("system")
     void anEventLoopThatHangsIsTold() throws Exception {

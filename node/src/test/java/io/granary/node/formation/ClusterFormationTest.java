@@ -127,6 +127,20 @@ class ClusterFormationTest {
     }
 
     @Test
+    void eachMachineGetsOnePrimaryAndTheReplicaOfAnother() throws Exception {
+        String[] machines = {"a", "a", "b", "b", "c", "c"};
+        for (int i = 0; i < NODES; i++) {
+            start(i, "--machine-name", machines[i], "--repl-diskless-sync-delay", "0");
+        }
+        await().atMost(PATIENCE).until(this::isFormed);
+        List<NodeId> ids = ids();
+        await().atMost(PATIENCE).untilAsserted(() -> assertThat(view(0).ranges())
+                .extracting(range -> machines[ids.indexOf(range.owner().id())]).containsExactlyInAnyOrder("a", "b", "c"));
+        await().atMost(PATIENCE).untilAsserted(() -> assertThat(view(0).nodes()).filteredOn(node -> node.primary() != null).hasSize(3)
+                .noneMatch(replica -> machines[ids.indexOf(replica.id())].equals(machines[ids.indexOf(replica.primary())])));
+    }
+
+    @Test
     void nodesThatHaveAllMovedFindEachOther() throws Exception {
         for (int i = 0; i < NODES; i++) {
             start(i);

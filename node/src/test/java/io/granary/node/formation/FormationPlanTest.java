@@ -72,6 +72,33 @@ class FormationPlanTest {
         }
     }
 
+    /** Two nodes run on each of three machines of one zone, in any order. At first, the replicas often miss the answer of a seed. */
+    @Test
+    void eachPrimaryHasItsReplicaOnAnotherMachineAndOneTakeOverSpreadsThePrimaries() {
+        List<String> machines = new ArrayList<>(List.of("a", "a", "b", "b", "c", "c"));
+        for (long seed = 0; seed < 30; seed++) {
+            Collections.shuffle(machines, new Random(seed));
+            FormationWorld pods = new FormationWorld(3, 1, new SplittableRandom(seed));
+            for (int i = 0; i < pods.size(); i++) {
+                pods.place(i, "eu-1");
+                pods.placeOn(i, machines.get(i));
+                pods.start(i);
+            }
+            for (int i = 0; i < 12 * pods.size(); i++) {
+                int place = i % pods.size();
+                pods.survey(place, place >= 3 && i < 6 * pods.size() ? 50 : 0);
+                pods.step(place);
+            }
+            List<String> withPrimary = new ArrayList<>();
+            for (int replica = 3; replica < 6; replica++) {
+                String ofPrimary = pods.machine(pods.at(replica).primary);
+                assertThat(ofPrimary).as("seed %d, machines %s: %s", seed, machines, pods.describe()).isNotEqualTo(machines.get(replica));
+                withPrimary.add(pods.wouldTakeOver(replica) ? machines.get(replica) : ofPrimary);
+            }
+            assertThat(withPrimary).as("seed %d, machines %s", seed, machines).doesNotHaveDuplicates();
+        }
+    }
+
     @Test
     void aNodeThatLostItsVolumeFollowsAPrimaryInAnotherZone() {
         String[] zones = {"a", "b", "c", "b", "c", "a"};

@@ -51,6 +51,7 @@ final class FormationWorld {
     private static final class Process {
         Identity identity;
         String zone = "";
+        String machine = "";
         FormationPlan plan;
         List<SeedReport> reports;
         boolean interrupted;
@@ -76,6 +77,22 @@ final class FormationWorld {
         processes.get(place).zone = zone;
     }
 
+    /** Puts the node at this position on a machine, from its next start on. */
+    void placeOn(int place, String machine) {
+        processes.get(place).machine = machine;
+    }
+
+    String machine(Identity node) {
+        return processes.stream().filter(each -> each.identity == node).findFirst().orElseThrow().machine;
+    }
+
+    /** Whether the replica at this position would take over to spread the primaries. */
+    boolean wouldTakeOver(int place) {
+        survey(place, 0);
+        Process process = processes.get(place);
+        return new Machines(process.machine, view(at(place)), process.reports).spreadsPrimariesByTakingOver();
+    }
+
     /** The positions of the primaries whose replicas are all in their own zone. */
     List<Integer> inOneZone() {
         return IntStream.range(0, size()).filter(i -> !at(i).slots.isEmpty() && IntStream.range(0, size())
@@ -93,7 +110,7 @@ final class FormationWorld {
     void start(int place) {
         at(place).up = true;
         processes.get(place).reports = null;
-        processes.get(place).plan = new FormationPlan(settings);
+        processes.get(place).plan = new FormationPlan(settings, processes.get(place).machine);
         processes.get(place).interrupted = false;
     }
 
@@ -203,7 +220,7 @@ final class FormationWorld {
         int place = IntStream.range(0, size()).filter(i -> at(i) == node).findFirst().orElseThrow();
         List<Member> members = node.cluster.stream().map(each -> new Member(
                 each.id, each == node, 17000, each.primary == null ? "" : each.primary.id, !each.up, each.slots)).toList();
-        return new Told("10.0.0.1", place, settings.text(), zone(node), members);
+        return new Told("10.0.0.1", place, settings.text(), zone(node), processes.get(place).machine, members);
     }
 
     private ClusterView view(Identity me) {

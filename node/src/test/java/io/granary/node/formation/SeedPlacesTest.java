@@ -31,7 +31,7 @@ class SeedPlacesTest {
     private final SeedPlaces places = new SeedPlaces();
 
     private static SeedReport found(String id) {
-        return new Told("10.0.0.1", 7000, "", "", List.of(new Member(id, true, 17000, "", false, SlotSet.EMPTY)));
+        return new Told("10.0.0.1", 7000, "", "", "", List.of(new Member(id, true, 17000, "", false, SlotSet.EMPTY)));
     }
 
     private static NodeView node(String id, boolean linked, NodeFlag... flags) {

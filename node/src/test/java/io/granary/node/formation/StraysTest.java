@@ -37,7 +37,7 @@ class StraysTest {
         for (String other : others) {
             members.add(new Member(other, false, 17000, "", false, SlotSet.EMPTY));
         }
-        return new Told(ip, 7000, "", "", members);
+        return new Told(ip, 7000, "", "", "", members);
     }
 
     @Test

@@ -145,8 +145,9 @@ public record NodeReport(
         return Math.max(0, info.number("used_memory") - Math.max(0, info.number("mem_not_counted_for_evict")) - backlog);
     }
 
-    Location location() {
-        return new Location(zone(), address.host());
+    /** The zone and the machine of the node. */
+    public Location location() {
+        return Location.of(zone(), info.text("machine_name"), address.host());
     }
 
     /** Whether the node runs Granary, and not Redis or Valkey. */

@@ -29,19 +29,20 @@ public record Placement(Map<Address, SlotRange> slots, Map<Address, Address> pri
     /**
      * Places nodes.
      *
-     * @param zones the availability zone of each node; nodes that are missing have none
+     * @param told where the nodes say that they are; a node that is missing is in no zone, on the host of its address
      * @param replicasEach how many replicas every primary gets, as far as there are nodes; those left over are dealt out too
      */
-    public static Placement of(List<Address> nodes, Map<Address, String> zones, int replicasEach) {
+    public static Placement of(List<Address> nodes, Map<Address, Location> told, int replicasEach) {
         Map<Address, Location> locations = new HashMap<>();
-        nodes.forEach(node -> locations.put(node, new Location(zones.getOrDefault(node, ""), node.host())));
-        List<Address> turns = inTurns(inTurns(nodes, Address::host), node -> zones.getOrDefault(node, ""));
+        nodes.forEach(node -> locations.put(node, told.getOrDefault(node, new Location("", node.host()))));
+        Function<Address, Location> location = locations::get;
+        List<Address> turns = inTurns(inTurns(nodes, location.andThen(Location::host)), location.andThen(Location::zone));
         int count = Math.max(1, nodes.size() / (1 + replicasEach));
         List<Address> chosen = turns.subList(0, count);
         List<SlotRange> shares = shares(count);
         Map<Address, SlotRange> slots = new LinkedHashMap<>();
         chosen.forEach(primary -> slots.put(primary, shares.get(slots.size())));
-        return new Placement(slots, ReplicaPlacement.of(chosen, turns.subList(count, turns.size()), locations::get), locations);
+        return new Placement(slots, ReplicaPlacement.of(chosen, turns.subList(count, turns.size()), location), locations);
     }
 
     /** The nodes in a new order: first one node of each group, then the next one of each group, and so on. */

@@ -59,7 +59,7 @@ final class CreateCommand implements Callable<Integer> {
             screen.say("... waiting until all nodes answer");
             deadline.await(() -> Survey.of(addresses, options.access()).reachable());
         }
-        Placement placement = Placement.of(addresses, zones(addresses), replicas);
+        Placement placement = Placement.of(addresses, locations(addresses), replicas);
         Formation formation = new Formation(addresses, placement, options.access(), text -> screen.say("... " + text));
         if (formation.isFormed()) {
             return finish(addresses, formation.awaitOk(deadline), false, deadline);
@@ -70,9 +70,9 @@ final class CreateCommand implements Callable<Integer> {
         return finish(addresses, formation.form(deadline), true, deadline);
     }
 
-    private Map<Address, String> zones(List<Address> addresses) {
+    private Map<Address, Location> locations(List<Address> addresses) {
         return Survey.of(addresses, options.access()).reports().stream()
-                .collect(Collectors.toMap(NodeReport::address, NodeReport::zone));
+                .collect(Collectors.toMap(NodeReport::address, NodeReport::location));
     }
 
     private static void requirePossible(Formation formation) throws IOException {
@@ -89,7 +89,7 @@ final class CreateCommand implements Callable<Integer> {
                 placement.primaries().entrySet().stream().filter(entry -> entry.getValue().equals(primary))
                         .map(entry -> entry.getKey().toString()).collect(Collectors.joining(" "))));
         screen.print(table);
-        boolean hosts = placement.slots().keySet().stream().map(Address::host).distinct().count() > 1;
+        boolean hosts = placement.locations().values().stream().map(Location::host).distinct().count() > 1;
         if (hosts) {
             warn("on the host of their primary", placement.onOneHost(), screen);
         }

@@ -2,6 +2,7 @@ package io.granary.tools.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.formation.Location;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.tools.client.Address;
@@ -77,14 +78,14 @@ class PlacementTest {
     @CsvSource({"abcabc, 1", "aaabbb, 1", "aabbcc, 1", "aaabbbccc, 2", "abbacc, 1"})
     void eachShardSpreadsOverTheZones(String zones, int replicasEach) {
         List<Address> nodes = nodes("0123456789".substring(0, zones.length()));
-        Map<Address, String> zoneOf = IntStream.range(0, zones.length()).boxed()
-                .collect(Collectors.toMap(nodes::get, i -> zones.substring(i, i + 1)));
+        Map<Address, Location> told = IntStream.range(0, zones.length()).boxed()
+                .collect(Collectors.toMap(nodes::get, i -> new Location(zones.substring(i, i + 1), nodes.get(i).host())));
 
-        Placement placement = Placement.of(nodes, zoneOf, replicasEach);
+        Placement placement = Placement.of(nodes, told, replicasEach);
 
         assertThat(placement.inOneZone()).isEmpty();
-        assertThat(placement.slots().keySet().stream().collect(Collectors.groupingBy(zoneOf::get, Collectors.counting())).values())
-                .allMatch(primaries -> primaries <= 2);
+        assertThat(placement.slots().keySet().stream().collect(Collectors.groupingBy(node -> told.get(node).zone())).values())
+                .allMatch(primaries -> primaries.size() <= 2);
     }
 
     private static Map<Address, Long> counts(Placement placement) {

@@ -12,6 +12,7 @@ final class Reports {
     private final List<NodeReport> reports = new ArrayList<>();
     private final List<String> lines = new ArrayList<>();
     private final Map<String, String> zones = new HashMap<>();
+    private final Map<String, String> machines = new HashMap<>();
 
     static String id(int node) {
         return Integer.toString(node).repeat(40);
@@ -29,6 +30,12 @@ final class Reports {
     /** All nodes on a host are in a zone. */
     Reports zone(String host, String zone) {
         zones.put(host, zone);
+        return this;
+    }
+
+    /** The nodes with these hosts in their addresses have this {@code machine-name}. */
+    Reports machine(String machine, String... hosts) {
+        List.of(hosts).forEach(host -> machines.put(host, machine));
         return this;
     }
 
@@ -53,7 +60,8 @@ final class Reports {
         List<NodeEntry> known = NodeEntry.parseAll(nodes);
         NodeEntry self = known.stream().filter(NodeEntry::myself).findFirst().orElseThrow();
         reports.add(new NodeReport(self.address(), null, false, self, known, InfoText.parse("cluster_state:ok"),
-                InfoText.parse("master_link_status:up\navailability_zone:" + zones.getOrDefault(self.address().host(), "")), 0));
+                InfoText.parse("master_link_status:up\navailability_zone:" + zones.getOrDefault(self.address().host(), "")
+                        + "\nmachine_name:" + machines.getOrDefault(self.address().host(), "")), 0));
         return this;
     }
 

@@ -1,0 +1,25 @@
+package io.granary.tools.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** Four pods with addresses of their own. The shard of the first primary lies on one machine. */
+class ReplicaExchangeTest {
+
+    private final Reports pods = new Reports()
+            .primary(1, "a", 1, "0-8191").primary(2, "b", 2, "8192-16383").replica(3, "c", 1).replica(4, "d", 2)
+            .machine("one", "a", "c").machine("two", "b").machine("three", "d");
+
+    @Test
+    void aShardOnOneMachineGetsAReplicaOnAnother() {
+        assertThat(ReplicaExchange.plan(pods.survey())).singleElement().hasToString("replicas d:7004 and c:7003 exchange their primaries");
+    }
+
+    @Test
+    void noOtherShardLosesItsSecondZoneForThat() {
+        pods.zone("a", "eu-1").zone("b", "eu-1").zone("c", "eu-1").zone("d", "eu-2");
+
+        assertThat(ReplicaExchange.plan(pods.survey())).isEmpty();
+    }
+}
