@@ -1,4 +1,4 @@
-# Drained machines give up one pod at a time. The next one follows when the last one is ready elsewhere.
+# An update or a drain ends a pod only while all other pods are ready.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -5,7 +5,7 @@ resources:
   - statefulset.yaml
   - services.yaml
   - disruption-budget.yaml
-# The name changes with the content, so that Kubernetes restarts the pods one by one after a change.
+# The name changes with the content, so that deploy/kubernetes/rollout restarts the pods after a change.
 configMapGenerator:
   - name: granary
     files: [granary.conf, linearizable.conf, tls.conf]

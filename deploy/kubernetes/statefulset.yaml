@@ -6,8 +6,10 @@ metadata:
 spec:
   serviceName: granary-nodes
   replicas: 6
-  # The nodes form the cluster when all of them answer. Updates still restart one pod after the other.
+  # The nodes form the cluster when all of them answer.
   podManagementPolicy: Parallel
+  # A rolling update would end a pod even if the other pod of its shard is down. deploy/kubernetes/rollout restarts the pods instead.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
   selector:
     matchLabels: {app.kubernetes.io/name: granary}
   template:
@@ -43,6 +45,8 @@ spec:
             - /etc/granary/granary.conf
             - --availability-zone
             - $(ZONE)
+            - --machine-name
+            - $(MACHINE)
             - --cluster-announce-hostname
             - $(POD).granary-nodes.$(NAMESPACE).svc
           env:
@@ -53,6 +57,8 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: MACHINE
+              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
             # Kubernetes tells pods their zone from version 1.35 on. Before, the value is empty.
             - name: ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}

@@ -84,16 +84,6 @@ record Manifests(List<HasMetadata> objects) {
         return objects.stream().filter(type::isInstance).map(type::cast).toList();
     }
 
-    /** Changes lines of {@code granary.conf}, as a user does before the first start. */
-    void configure(String lines, String changed) {
-        Map<String, String> files = all(ConfigMap.class).getFirst().getData();
-        String text = files.get("granary.conf");
-        if (!text.contains(lines)) {
-            throw new IllegalArgumentException("granary.conf has no text " + lines);
-        }
-        files.put("granary.conf", text.replace(lines, changed));
-    }
-
     <T extends HasMetadata> T named(Class<T> type, String name) {
         return all(type).stream().filter(object -> object.getMetadata().getName().equals(name)).findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("there is no " + type.getSimpleName() + " " + name));

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerPort;
+import io.fabric8.kubernetes.api.model.EnvVar;
+import io.fabric8.kubernetes.api.model.ObjectFieldSelector;
 import io.fabric8.kubernetes.api.model.PodTemplateSpec;
 import io.fabric8.kubernetes.api.model.Probe;
 import io.fabric8.kubernetes.api.model.Service;
@@ -15,6 +17,7 @@ import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.granary.node.config.Configuration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -103,6 +106,31 @@ class ManifestsTest {
         assertThat(job.all(Job.class)).hasSize(1).allSatisfy(each ->
                 assertThat(each.getSpec().getTemplate().getSpec().getContainers().getFirst().getEnv())
                         .contains(container.getEnv().getFirst()));
+    }
+
+    /** The controller of a rolling update ignores the budget, and pods that are down. */
+    @Test
+    void onlyEvictionsRestartPodsAndOnlyOneAtATime() {
+        assertThat(set.getSpec().getUpdateStrategy().getType()).isEqualTo("OnDelete");
+        assertThat(manifests.named(PodDisruptionBudget.class, "granary").getSpec().getMaxUnavailable().getIntVal()).isOne();
+    }
+
+    @Test
+    void aNodeAcceptsItsConfigurationAndLearnsItsMachine() {
+        String[] arguments = container.getArgs().stream().map(this::expanded).toArray(String[]::new);
+        assertThat(arguments[0]).isEqualTo("/etc/granary/granary.conf");
+        arguments[0] = FOLDER.resolve("granary.conf").toString();
+        assertThat(Configuration.of(arguments).text("machine-name").value()).isEqualTo("spec.nodeName");
+    }
+
+    /** Replaces each {@code $(NAME)} by the field of the pod from which the variable comes. */
+    private String expanded(String argument) {
+        String text = argument;
+        for (EnvVar variable : container.getEnv()) {
+            ObjectFieldSelector field = variable.getValueFrom().getFieldRef();
+            text = field == null ? text : text.replace("$(" + variable.getName() + ")", field.getFieldPath());
+        }
+        return text;
     }
 
     @Test

@@ -1,5 +1,5 @@
 /**
- * The manifests in {@code deploy/kubernetes}, and a simulation of the parts of Kubernetes that run them on this machine. The simulation
- * takes commands, volumes, probes and periods from the manifests, and never from constants of its own.
+ * The manifests in {@code deploy/kubernetes}, run by the real API server, controllers and scheduler. Only the kubelet is simulated. It
+ * takes commands, volumes and probes from the API server, and never from constants of its own. All programs listen only on loopback.
  */
 package io.granary.tools.kubernetes;

@@ -96,8 +96,8 @@ class DebianPackageTest {
     }
 
     private String dpkg(String action, Object target) throws IOException, InterruptedException {
-        return run("env", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", Programs.find("dpkg"), "--root=" + root, "--log=" + root.resolve("dpkg.log"),
-                "--force-depends", "--force-unsafe-io", action, target);
+        return run("env", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", Programs.find("dpkg"), "--root=" + root,
+                "--log=" + root.resolve("dpkg.log"), "--force-depends", "--force-unsafe-io", action, target);
     }
 
     private static String ownerAndMode(Path file) throws IOException {
