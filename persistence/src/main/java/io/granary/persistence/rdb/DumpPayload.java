@@ -42,9 +42,21 @@ public final class DumpPayload {
      */
     public static MemorySegment of(
             ValueType type, Encoding encoding, MemorySegment bytes, long offset, long length, boolean pack, Arena arena) {
+        return of(type, VERSION_READ_BY_ALL, encoding, bytes, offset, length, pack, arena);
+    }
+
+    /** As {@link #of}, for Valkey 9 and later, which has a format of its own for hashes whose fields expire. */
+    public static MemorySegment forValkey(
+            ValueType type, Encoding encoding, MemorySegment bytes, long offset, long length, boolean pack, Arena arena) {
+        int version = type == ValueType.HASH ? RdbWriter.VERSION_OF_VALKEY : VERSION_READ_BY_ALL;
+        return of(type, version, encoding, bytes, offset, length, pack, arena);
+    }
+
+    private static MemorySegment of(
+            ValueType type, int version, Encoding encoding, MemorySegment bytes, long offset, long length, boolean pack, Arena arena) {
         ValueFormat format = ValueFormats.of(type);
-        int rdbType = format.rdbType(encoding, VERSION_READ_BY_ALL);
-        return payload(RdbFormat.versionOf(rdbType), out -> {
+        int rdbType = format.rdbType(encoding, version);
+        return payload(version == RdbWriter.VERSION_OF_VALKEY ? version : RdbFormat.versionOf(rdbType), out -> {
             out.unsignedByte(rdbType);
             format.write(rdbType, encoding, bytes, offset, length, out);
         }, length * 2, pack, arena);

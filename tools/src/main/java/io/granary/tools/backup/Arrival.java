@@ -97,23 +97,29 @@ public final class Arrival {
         try (Connection connection = Connection.open(node, access)) {
             connection.call("CLUSTER", "SHARED");
             return true;
-        } catch (ErrorReply _) {
+        } catch (ErrorReply refused) {
+            if (String.valueOf(refused.getMessage()).startsWith("NOPERM")) {
+                throw refused;
+            }
             return false;
         }
     }
 
     private List<String> late(String what, Collection<Address> nodes, Check check) throws IOException {
         Set<Address> late = new LinkedHashSet<>(nodes);
+        Map<Address, String> reasons = new HashMap<>();
         deadline.await(() -> {
+            reasons.clear();
             late.removeIf(node -> {
                 try {
                     return check.holds(node);
-                } catch (IOException _) {
+                } catch (IOException failure) {
+                    reasons.put(node, " (" + failure.getMessage() + ")");
                     return false;   // the node may be back before the time is over
                 }
             });
             return late.isEmpty();
         });
-        return late.stream().map(node -> node + " does not have all of " + what + " yet").toList();
+        return late.stream().map(node -> node + " does not have all of " + what + " yet" + reasons.getOrDefault(node, "")).toList();
     }
 }

@@ -128,7 +128,7 @@ final class KeySender implements RdbVisitor, AutoCloseable {
         if (outbox == null && !missing.contains(destination)) {
             Connection connection = Connection.open(destination.owner().address(), access);
             if (select(connection, destination)) {
-                outbox = new Outbox(connection, present, refusals);
+                outbox = new Outbox(connection, destination.owner(), present, refusals);
                 outboxes.put(destination, outbox);
             } else {
                 missing.add(destination);
@@ -153,7 +153,11 @@ final class KeySender implements RdbVisitor, AutoCloseable {
         }
         try {
             return destination.database() == 0 || connection.call("SELECT", destination.database()) != null;
-        } catch (ErrorReply _) {
+        } catch (ErrorReply refused) {
+            // Redis, Valkey and Granary have different texts for a missing database
+            if (!String.valueOf(refused.getMessage()).matches("ERR (DB index|SELECT is not allowed).*")) {
+                throw new IOException("node " + destination.owner().address() + ": " + refused.getMessage(), refused);
+            }
             return false;
         }
     }

@@ -9,8 +9,10 @@ import io.granary.resp.Frame.ErrorFrame;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.Encoding;
+import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.tools.client.Connection;
+import io.granary.tools.cluster.NodeReport;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -21,7 +23,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The keys that wait to be sent to one database of a node. They are sent in batches, as payloads that every Redis and Valkey accepts.
+ * The keys that wait to be sent to one database of a node. They are sent in batches, as payloads in the oldest format of their type.
  *
  * <p>A payload contains the value of a key, but neither its protection from eviction (BLESS) nor its limit (LIMIT). These are sent when
  * the node has taken the value: otherwise they would change a key that the cluster had before. For one thread.
@@ -37,6 +39,9 @@ final class Outbox implements AutoCloseable {
     private record Note(byte[] key, Object[] command) {}
 
     private final Connection connection;
+    private final boolean granary;
+    /** Whether the node runs Valkey 9 or later. */
+    private final boolean valkey9;
     private final PresentKeys present;
     private final Refusals refusals;
     private final List<Object[]> values = new ArrayList<>();
@@ -49,9 +54,11 @@ final class Outbox implements AutoCloseable {
     /** 0 if it is not known yet. */
     private long bulkBytesMax;
 
-    /** @param connection has selected the database */
-    Outbox(Connection connection, PresentKeys present, Refusals refusals) {
+    /** @param connection to the node, which has selected the database */
+    Outbox(Connection connection, NodeReport node, PresentKeys present, Refusals refusals) {
         this.connection = connection;
+        granary = node.isGranary();
+        valkey9 = node.version().matches("valkey (9|\\d{2,})\\..*");
         this.present = present;
         this.refusals = refusals;
     }
@@ -60,7 +67,7 @@ final class Outbox implements AutoCloseable {
         if (values.isEmpty()) {
             refused.clear();
         }
-        MemorySegment payload = payload(entry.value());
+        MemorySegment payload = payload(key, entry.value());
         bytes += key.length + payload.byteSize();
         if (payload.byteSize() > LARGE_BYTES && payload.byteSize() > bulkBytesMax()) {
             refusals.add(key, "its value is longer than proto-max-bulk-len");
@@ -93,13 +100,17 @@ final class Outbox implements AutoCloseable {
     }
 
     /** The payload is not compressed, because compression takes longer than sending the bytes that it saves. */
-    private MemorySegment payload(RdbValue value) throws IOException {
+    private MemorySegment payload(byte[] key, RdbValue value) throws IOException {
         value.gather();
         NativeBytes content = value.bytes();
         // the form does not tell everything, for example not whether a member of a sorted set expires
         Encoding encoding = Encoding.ofKind(DataTypes.KINDS.kindOf(
                 value.type(), value.form(), content.segment(), 0, content.length(), CollectionLimits.NONE));
-        return DumpPayload.of(value.type(), encoding, content.segment(), 0, content.length(), false, payloads);
+        if (!granary && value.type() == ValueType.SORTED_SET && encoding.expires()) {
+            refusals.withoutExpiries(key);
+        }
+        return valkey9 ? DumpPayload.forValkey(value.type(), encoding, content.segment(), 0, content.length(), false, payloads)
+                : DumpPayload.of(value.type(), encoding, content.segment(), 0, content.length(), false, payloads);
     }
 
     private Object[] restore(byte[] key, MemorySegment payload, RdbEntry entry) {

@@ -24,6 +24,8 @@ public final class Refusals {
     private long values;
     private long notes;
     private String noteReason = "";
+    private long lastingSets;
+    private String lastingSet = "";
 
     /**
      * Notes that a node has refused a key.
@@ -34,7 +36,7 @@ public final class Refusals {
         if (OF_VALUES.stream().noneMatch(reason::startsWith)) {
             throw new IOException(text(key, reason));
         }
-        add(key, reason);
+        add(key, "the server does not know the type or the format of its value (" + reason + ")");
     }
 
     /** Notes that a key is not in the cluster. */
@@ -62,10 +64,22 @@ public final class Refusals {
         noteReason = "'" + shown(key) + "': " + reason;
     }
 
+    /** Notes a sorted set whose members expire, which Redis and Valkey take without these expiries. */
+    synchronized void withoutExpiries(byte[] key) {
+        lastingSets++;
+        lastingSet = shown(key);
+    }
+
     /** What keys of the cluster have lost: texts for people. */
     public synchronized List<String> losses() {
-        return notes == 0 ? List.of() : List.of(notes + " keys have lost their limit (LIMIT) or their protection from eviction (BLESS), such "
-                + "as " + noteReason);
+        List<String> losses = new ArrayList<>();
+        if (notes > 0) {
+            losses.add(notes + " keys have lost their limit (LIMIT) or their protection from eviction (BLESS), such as " + noteReason);
+        }
+        if (lastingSets > 0) {
+            losses.add("the members of " + lastingSets + " sorted sets no longer expire, such as those of '" + lastingSet + "'");
+        }
+        return losses;
     }
 
     /** The number of keys that are not in the cluster. */

@@ -2,6 +2,7 @@ package io.granary.tools.granary;
 
 import io.granary.node.shared.SavedState;
 import io.granary.slots.SlotSet;
+import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.tools.backup.Arrival;
 import io.granary.tools.backup.Backup;
 import io.granary.tools.backup.KeyChoice;
@@ -189,8 +190,7 @@ final class RestoreCommand implements Callable<Integer> {
         if (replace || !prefix.isEmpty()) {
             return;
         }
-        long present = standaloneServer > 0 ? keysOfServer(survey)
-                : new SlotCensus(options.access(), options.screen()::warn).take(survey.primaries(), Measure.KEYS).sum(slots);
+        long present = standaloneServer > 0 ? keysOfServer(survey, standaloneServer - 1) : keysOfCluster(survey);
         if (present > 0) {
             throw new IOException("the cluster has " + Table.counted(present, "key", "keys")
                     + (standaloneServer > 0 ? " in this server" : " in these slots")
@@ -199,9 +199,21 @@ final class RestoreCommand implements Callable<Integer> {
         }
     }
 
-    private long keysOfServer(Survey survey) {
+    /** Leaves out the slots of standalone servers with keys, because a node counts these keys together with the others of the slot. */
+    private long keysOfCluster(Survey survey) throws IOException {
+        SlotSet counted = slots;
+        for (int server = 0; server < StandaloneDatabases.SERVERS; server++) {
+            if (keysOfServer(survey, server) > 0) {
+                counted = counted.minus(SlotSet.of(StandaloneDatabases.slotOfServer(server)));
+            }
+        }
+        return new SlotCensus(options.access(), options.screen()::warn).take(survey.primaries(), Measure.KEYS).sum(counted);
+    }
+
+    /** @param server counted from 0 */
+    private static long keysOfServer(Survey survey, int server) {
         return survey.primaries().stream().map(node -> StandaloneReport.of(node.info()))
-                .filter(servers -> servers.size() >= standaloneServer).map(servers -> servers.get(standaloneServer - 1))
+                .filter(servers -> servers.size() > server).map(servers -> servers.get(server))
                 .filter(StandaloneReport::served).mapToLong(StandaloneReport::keys).sum();
     }
 

@@ -6,17 +6,23 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
+import io.granary.resp.Frame;
 import io.granary.slots.Slot;
+import io.granary.slots.transcript.CommandLine;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.SampleValues;
-import io.granary.tools.trial.RedisTools;
+import io.granary.tools.following.OldServer;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 class EveryValueInBackupTest extends EmbeddedStories {
 
     private static final int DATABASE = 2;
-    private static final int KEYS = 20;
+    private static final String FAR = "32503680000000";
+    /** The beginnings of the keys whose types all servers have. */
+    private static final String COMMON = "(string|list|set|hash|stream):(?!expiring).*|sortedset:.*";
     private static final Object[] ENTRY = {"XADD", "idempotent", "IDMP", "producer", "first", "*", "name", "value"};
 
     private int ports;
@@ -81,6 +89,11 @@ class EveryValueInBackupTest extends EmbeddedStories {
         cluster.close();
 
         cluster = start(2);
+        try (Connection server = Connection.to(ports)) {
+            // the keys of a standalone server do not count as those of the cluster
+            server.ask("SET", "present", "value");
+            expected.put("first server 0 present", SampleValues.digest(server, "present"));
+        }
         assertThat(Run.expecting(0, "restore", cluster.node(0).address(), folder.toString()).err()).isEmpty();
         assertThat(content()).isEqualTo(expected).hasSizeGreaterThan(4 * SampleValues.requests().size());
         // the stream still knows the entries of its producer
@@ -108,31 +121,71 @@ class EveryValueInBackupTest extends EmbeddedStories {
         assertThat(moved).isEqualTo(expected).isNotEmpty();
     }
 
-    /** The other keys are restored, whether they come before or behind the refused one. */
+    /** The other keys are restored, whether they come before or after a refused one. */
     @Test
-    void aKeyThatRedisDoesNotKnowIsNamed(@TempDir Path folder) throws IOException {
-        cluster = EmbeddedCluster.start(1);
-        tell(0, "JSON.SET", "document", "$", "17");
-        tell(0, "RPUSH", "limited", "a", "b");
-        tell(0, "LIMIT", "limited", "MAXLEN", 2);
-        for (int i = 0; i < KEYS; i++) {
-            tell(0, "SET", "key:" + i, "value");
-        }
-        Run.expecting(0, "backup", cluster.node(0).address(), folder.toString());
-        TrialNode redis = new TrialNode(RedisTools.server(), NodePorts.next(), folder.resolve("redis"),
-                List.of("--save", "", "--cluster-enabled", "yes"));
-        redis.start();
-        try {
-            await().ignoreExceptions().until(() -> redis.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383").equals("OK"));
-            await().until(() -> redis.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
-
-            Run run = Run.expecting(1, "restore", redis.address().toString(), folder.toString());
-
-            assertThat(run.err()).contains("1 key is not in the cluster", "key 'document' was refused")
-                    .contains("lost their limit (LIMIT) or their protection from eviction (BLESS), such as 'limited'");
-            assertThat(redis.ask("DBSIZE")).isEqualTo(Integer.toString(KEYS + 1));
+    void otherServersGetEveryTypeThatTheyHaveAndTheOthersAreNamed(@TempDir Path folder) throws IOException {
+        Map<OldServer, String> types = new EnumMap<>(Map.of(OldServer.REDIS_7, COMMON, OldServer.VALKEY_9, COMMON + "|hash:expiring.*",
+                OldServer.REDIS_8, COMMON + "|(hash:expiring|array|vectorset|idempotent).*"));
+        Map<OldServer, TrialNode> servers = new EnumMap<>(OldServer.class);
+        cluster = start(1);
+        try (Connection node = Connection.to(cluster.node(0).port())) {
+            for (OldServer program : types.keySet()) {
+                servers.put(program, program.start(folder.resolve(program.name()), "--cluster-enabled", "yes"));
+                servers.get(program).addSlots(0, Slot.COUNT);
+            }
+            fill(cluster.node(0).port(), 0);
+            fillHashesWithExpiries(node);
+            tell(0, ENTRY);
+            String backup = folder.resolve("backup").toString();
+            Run.expecting(0, "backup", cluster.node(0).address(), backup);
+            for (OldServer program : types.keySet()) {
+                requireRestored(backup, node, servers.get(program), types.get(program));
+            }
         } finally {
-            redis.kill();
+            servers.values().forEach(TrialNode::kill);
         }
+    }
+
+    private static void fillHashesWithExpiries(Connection node) {
+        node.askAll(IntStream.range(0, 2000).mapToObj(i -> CommandLine.split("HSET hash:expiring:large field:" + i + " value")).toList());
+        node.ask("HSET", "hash:expiring:short", "field:1", "value", "field:2", "17");
+        node.ask("HSET", "hash:expiring:long", "field:1", "x".repeat(100), "field:2", "17");
+        node.ask("RPUSH", "list:limited", "a", "b");
+        node.ask("LIMIT", "list:limited", "MAXLEN", "9999");
+        for (String size : List.of("short", "long", "large")) {
+            node.ask("HPEXPIREAT", "hash:expiring:" + size, FAR, "FIELDS", "1", "field:1");
+        }
+    }
+
+    private static void requireRestored(String backup, Connection node, TrialNode server, String keysOfItsTypes) throws IOException {
+        await().atMost(Duration.ofMinutes(1)).until(() -> server.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+        Map<Boolean, List<String>> keys = node.ask("KEYS", "*").items().stream().map(Frame::text)
+                .collect(Collectors.partitioningBy(key -> key.matches(keysOfItsTypes)));
+
+        Run run = Run.expecting(1, "restore", server.address().toString(), backup);
+
+        try (Connection there = Connection.to(server.address().port())) {
+            assertThat(there.ask("KEYS", "*").items()).as("%s", server).map(Frame::text)
+                    .containsExactlyInAnyOrderElementsOf(keys.get(true));
+            keys.get(true).forEach(key -> assertThat(content(there, key)).as("%s at %s", key, server).isEqualTo(content(node, key)));
+        }
+        assertThat(run.err()).contains(keys.get(false).size() + " keys are not in the cluster", "does not know the type or the format")
+                .contains("lost their limit (LIMIT) or their protection from eviction (BLESS)", "3 sorted sets no longer expire");
+    }
+
+    /** The digests of newer types differ between servers, and Redis does not finish that of a sparse array. */
+    private static Object content(Connection server, String key) {
+        if (key.startsWith("hash:expiring")) {
+            return List.of(server.ask("HLEN", key), server.ask("HMGET", key, "field:1", "field:2"),
+                    server.ask("HPEXPIRETIME", key, "FIELDS", "2", "field:1", "field:2"));
+        }
+        if (key.startsWith("array")) {
+            return List.of(server.ask("ARCOUNT", key), server.ask("ARMGET", key, "0", "3", "4", "1000", "1999", "18446744073709551614"));
+        }
+        if (key.startsWith("sortedset:expiring")) {
+            return List.of(server.ask("ZRANGE", key, "0", "-1"), server.ask("ZCOUNT", key, "-0.5", "1.25"));
+        }
+        return key.startsWith("vectorset") ? List.of(server.ask("VCARD", key), server.ask("VEMB", key, "a", "RAW"))
+                : SampleValues.withoutNotes(SampleValues.digest(server, key));
     }
 }

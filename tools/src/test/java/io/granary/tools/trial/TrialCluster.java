@@ -157,7 +157,7 @@ public final class TrialCluster implements AutoCloseable {
         for (int i = 0; i < nodes.size(); i++) {
             nodes.get(i).ask("CLUSTER", "SET-CONFIG-EPOCH", i + 1);
             if (i < shards) {
-                nodes.get(i).ask("CLUSTER", "ADDSLOTSRANGE", Slot.COUNT * i / shards, Slot.COUNT * (i + 1) / shards - 1);
+                nodes.get(i).addSlots(Slot.COUNT * i / shards, Slot.COUNT * (i + 1) / shards);
             }
         }
         introduce();

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -161,6 +162,11 @@ public final class TrialNode {
 
     long pid() {
         return process().pid();
+    }
+
+    /** Claims the slots from {@code first} to before {@code end}. Redis 6 has no command for ranges. */
+    public void addSlots(int first, int end) throws IOException {
+        ask(Stream.concat(Stream.of("CLUSTER", "ADDSLOTS"), IntStream.range(first, end).boxed()).toArray());
     }
 
     /** Sends one command on a separate connection. */
