@@ -11,6 +11,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -71,8 +72,13 @@ public final class ByteConnection implements ReadableByteChannel {
         }
     }
 
+    /** Turns the reading on at the event loop, which may be just about to turn it off because the pipe was full. */
     private void roomAgain() {
-        channel.config().setAutoRead(true);
+        try {
+            channel.eventLoop().execute(() -> channel.config().setAutoRead(true));
+        } catch (RejectedExecutionException _) {
+            // the node has stopped
+        }
     }
 
     private synchronized void wakeSenders() {

@@ -55,6 +55,7 @@ public final class MetricsPage {
         SourceMetrics.write(page, figures);
         CertificateMetrics.write(page, figures);
         backup(page, figures);
+        following(page, figures);
         hotKeys(page);
         GroupMetrics.write(page, figures);
         StandaloneMetrics.write(page, figures);
@@ -68,6 +69,18 @@ public final class MetricsPage {
         long seconds = Long.parseLong(figures.text("last_backup_time"));
         if (seconds > 0) {
             page.gauge("granary_last_backup_timestamp_seconds", "Unix time of the last backup").add(seconds);
+        }
+    }
+
+    private static void following(Exposition page, Figures figures) {
+        if (figures.text("following_up").isEmpty()) {
+            return;
+        }
+        page.gauge("granary_following_up", "0 if the following of another server stands still, or is far behind")
+                .add(figures.text("following_up"));
+        long lagMs = Long.parseLong(figures.text("following_lag_ms"));
+        if (lagMs >= 0) {
+            page.gauge("granary_following_lag_seconds", "How far the cluster is behind the server that it follows").add(lagMs / 1e3);
         }
     }
 

@@ -61,6 +61,8 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
         MEMORY_FULL(true),
         /** A node could not save its data, mostly because its disk is full. */
         SAVE_FAILED(true),
+        /** The cluster follows another server, and does not get its changes. */
+        FOLLOWING_STALLED(true),
         /** FLUSHALL has deleted most keys of a primary. For some minutes they can come back. */
         KEYS_FLUSHED(false),
         /** A replica is connected now, but was disconnected before, because it received its data too slowly. */

@@ -63,6 +63,7 @@ public final class OperatorTasks {
         OperatorTasks found = new OperatorTasks(survey);
         found.fullMemory();
         found.failedSaves();
+        found.tasks.addAll(StalledFollowing.in(survey));
         found.flushedKeys();
         found.certificates();
         found.backup();

@@ -96,10 +96,11 @@ class OperationsTest {
                 asked.add(name.group());
             }
         }
-        // some are told by a primary of a cluster alone, others by a replica alone, with a replica connected, with TLS, or after a backup
+        // some are told by a primary of a cluster alone, others by a replica alone, with a replica connected, with TLS, after a backup,
+        // or during a move
         Set<String> told = new TreeSet<>(List.of(
                 "redis_master_link_up", "redis_connected_slave_lag_seconds", "granary_tls_certificate_expires_in_seconds",
-                "granary_last_backup_timestamp_seconds"));
+                "granary_last_backup_timestamp_seconds", "granary_following_up"));
         try (Shell shell = new Shell(Files.createDirectories(folder.resolve("alerts")), programs, NodePorts.next(Shell.PORTS))) {
             shell.run("granary-server --cluster-enabled yes --port 7001 --metrics-port 7011 --daemonize yes");
             shell.run("curl -fs --retry 60 --retry-connrefused --retry-delay 1 http://127.0.0.1:7011/metrics")

@@ -6,9 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.NodePorts;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -19,15 +24,18 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class StopFollowingTest {
 
     private static final int TIMEOUT_MS = 30_000;
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private EmbeddedCluster cluster;
     private EmbeddedCluster server;
     private String old;
     private String any;
+    private int metricsPort;
 
     @BeforeEach
     void follow() throws IOException {
-        cluster = EmbeddedCluster.start(1);
+        metricsPort = NodePorts.next();
+        cluster = EmbeddedCluster.start(1, "--metrics-port", Integer.toString(metricsPort));
         any = cluster.node(0).address();
         server = EmbeddedCluster.unformed(1, "--cluster-enabled", "no", "--repl-diskless-sync-delay", "0");
         old = server.node(0).address();
@@ -84,5 +92,28 @@ class StopFollowingTest {
         await().until(() -> Run.of("following", any, "--json").json().path("links").path(0).path("lagMs").asInt() == -1);
         assertThat(Run.of("take-over", any, "--timeout", "2").err()).contains("does not get the changes of " + old)
                 .doesNotContain("still copies");
+    }
+
+    @Test
+    void aDeadServerShowsInStatusCheckAndMetricsUntilTheStop() throws IOException {
+        await().atMost(TIMEOUT).untilAsserted(() ->
+                assertThat(metrics()).contains("\ngranary_following_up 1\n", "\ngranary_following_lag_seconds "));
+
+        server.node(0).stop();
+
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(Run.of("status", any).out())
+                .contains("does not keep up with " + old, "no primary of the source was found", "--stop"));
+        assertThat(Run.expecting(ExitCode.UNHEALTHY, "check", any, "--json").out()).contains("following-stalled");
+        assertThat(metrics()).contains("\ngranary_following_up 0\n").doesNotContain("granary_following_lag_seconds");
+
+        Run.expecting(0, "following", any, "--stop", "--yes");
+        Run.expecting(0, "check", any);
+        assertThat(metrics()).doesNotContain("granary_following");
+    }
+
+    private String metrics() throws IOException {
+        try (InputStream page = URI.create("http://127.0.0.1:" + metricsPort + "/metrics").toURL().openStream()) {
+            return new String(page.readAllBytes(), StandardCharsets.UTF_8);
+        }
     }
 }

@@ -3,6 +3,7 @@ package io.granary.node.features.following;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.features.following.FollowPlan.Phase;
+import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.system.Clock;
@@ -36,9 +37,11 @@ public final class PlanChanges {
     private final Supplier<ClusterView> view;
     private final NodeConnector nodes;
     private final Clock clock;
+    private final NodeLog log;
 
-    public PlanChanges(Following following, Supplier<ClusterView> view, NodeConnector nodes, Clock clock) {
+    public PlanChanges(Following following, Supplier<ClusterView> view, NodeConnector nodes, Clock clock, NodeLog log) {
         this.clock = clock;
+        this.log = log;
         this.following = following;
         this.view = view;
         this.nodes = nodes;
@@ -116,6 +119,9 @@ public final class PlanChanges {
             }
             connection.order(END_MS, "CLUSTER", "FOLLOW", "END");
             return true;
+        } catch (NodeConnection.Refusal refusal) {
+            log.warning(node.address() + " refuses to end the following: " + refusal.text());
+            return false;
         } catch (IOException _) {
             // it has failed, or will ask another node for the document
             return false;

@@ -211,6 +211,13 @@ final class CopySteps {
 
     // ---- any thread
 
+    /** Called once a second. */
+    void tick() {
+        if (moved != null) {
+            moved.closeIfSilent();
+        }
+    }
+
     /** The keys of the snapshot that were sent. */
     long keys() {
         SnapshotSteps now = snapshot;

@@ -6,6 +6,7 @@ import io.granary.node.features.following.FollowCommands;
 import io.granary.node.features.following.FollowedCommand;
 import io.granary.node.features.following.Following;
 import io.granary.node.features.following.PlanChanges;
+import io.granary.node.info.InfoSection;
 import io.granary.persistence.disk.Disk;
 import io.granary.slots.command.Command;
 import java.util.List;
@@ -23,7 +24,7 @@ public final class FollowingFeature implements NodeFeature {
         this.clustered = clustered;
         this.following = following;
         this.services = services;
-        PlanChanges plans = new PlanChanges(following, services.view(), services.nodes(), services.clock());
+        PlanChanges plans = new PlanChanges(following, services.view(), services.nodes(), services.clock(), services.log());
         runner = new Runner(services, disk, services.configuration().directory().resolve("following"), following::inForce, plans::end);
         commands = new FollowCommands(clustered, following, plans, followed, new LinkReports(following::plan, runner, services)::run);
     }
@@ -31,6 +32,11 @@ public final class FollowingFeature implements NodeFeature {
     @Override
     public List<Command<NodeCall>> commands() {
         return commands.table();
+    }
+
+    @Override
+    public List<InfoSection> sections() {
+        return List.of(new FollowingSection(following::inForce, runner));
     }
 
     @Override

@@ -11,10 +11,12 @@ import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -182,7 +184,8 @@ final class Link implements AutoCloseable {
         if (start.place().stage() == Stage.CLEAR) {
             stored.write(new State(copy.number(), "", 0, 0, servers.known(), SlotCopies.text(start.copyNumbers()), ""));
         }
-        try (MovedSlots moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, news, services) : null) {
+        MovedSlots moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, news, services) : null;
+        try {
             CopySteps steps = new CopySteps(copy, target, start, moved, new LeftOut(plan.leaveOut()), new ClusterFunctions(services),
                     services, () -> owners(copy), news, checkpoint -> confirmed(copy, checkpoint, stored));
             update(copy, now -> now.sentBy(steps));
@@ -210,6 +213,7 @@ final class Link implements AutoCloseable {
     /** The owners have everything up to a checkpoint. */
     private void confirmed(Copy copy, Checkpoint checkpoint, StoredLink stored) {
         update(copy, now -> now.at(checkpoint));
+        connections.confirmed();
         problem = null;
         Place place = checkpoint.place();
         if (place.stage() == Stage.LOG) {
@@ -230,6 +234,11 @@ final class Link implements AutoCloseable {
         intake.tick();
         connections.closeAbandoned();
         PresentCopy now = present.get();
+        connections.closeIfSilent(now != null && now.awaitsOwners());
+        CopySteps steps = now == null ? null : now.steps();
+        if (steps != null) {
+            steps.tick();
+        }
         long arrivedBytes = now == null ? 0 : now.arrivedBytes();
         bytesPerSecond = Math.max(0, arrivedBytes - lastArrivedBytes);
         lastArrivedBytes = arrivedBytes;
@@ -262,9 +271,8 @@ final class Link implements AutoCloseable {
 
     /** Why the link stands still. A problem with the upstream comes first. */
     private @Nullable String firstProblem(@Nullable CopySteps steps) {
-        String ofUpstream = intake.problem();
-        String ofOwners = steps == null ? null : steps.problem();
-        return ofUpstream != null ? ofUpstream : ofOwners != null ? ofOwners : problem;
+        return Stream.of(intake.problem(), connections.problem(), steps == null ? null : steps.problem(), problem)
+                .filter(Objects::nonNull).findFirst().orElse(null);
     }
 
     /** Whether the link has ended by itself. */

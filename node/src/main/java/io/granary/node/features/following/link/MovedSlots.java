@@ -1,7 +1,9 @@
 package io.granary.node.features.following.link;
 
+import static java.util.Objects.requireNonNull;
+
 import io.granary.node.features.following.FollowPlan;
-import io.granary.node.features.following.link.UpstreamSlots.Content;
+import io.granary.node.features.following.link.UpstreamSlots.Moment;
 import io.granary.node.features.following.link.UpstreamSlots.Question;
 import io.granary.node.features.following.link.UpstreamSlots.Value;
 import io.granary.persistence.rdb.DumpPayload;
@@ -31,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>For one thread.
  */
-final class MovedSlots implements AutoCloseable {
+final class MovedSlots {
 
     /** So many slots are read at a time. */
     private static final int SLOTS_AT_ONCE = 256;
@@ -48,11 +50,12 @@ final class MovedSlots implements AutoCloseable {
     private final Signal news;
     private final LinkServices services;
     private final LeftOut leftOut;
-    private final SlotParts parts = new SlotParts();
     private long failedNanos;
     /** How often clients have changed the names of the keys of a slot that was read. */
     private int waits;
     private volatile @Nullable String problem;
+    /** Null while no slot is read. */
+    private volatile @Nullable UpstreamSlots reading;
 
     /**
      * Follows the slots of one primary.
@@ -104,24 +107,24 @@ final class MovedSlots implements AutoCloseable {
 
     private boolean copy(SlotSet missing, LogSteps log, Owners owners, Progress progress)
             throws IOException, CopyFailure, InterruptedException {
-        UpstreamSlots upstream = read(() -> new UpstreamSlots(servers.present(), plan, services));
-        if (upstream == null) {
-            return false;
-        }
         boolean copied = false;
-        try (upstream) {
+        try (UpstreamSlots upstream = requireNonNull(read(() -> new UpstreamSlots(servers.present(), plan, services)))) {
+            reading = upstream;
             List<Integer> some = missing.toBitSet().stream().limit(SLOTS_AT_ONCE).boxed().toList();
-            List<Question> questions = read(() -> upstream.ask(some));
-            for (Question question : questions == null ? List.<Question>of() : questions) {
-                Content content = read(() -> upstream.answer(question));
-                if (content == null) {
+            for (Question question : requireNonNull(read(() -> upstream.ask(some)))) {
+                Moment moment = read(() -> upstream.answer(question));
+                if (moment == null) {
                     wait(question, upstream.reason());
-                } else if (reach(content, log, owners, progress)) {
+                } else if (reach(moment, log, owners, progress)) {
                     waits = 0;
+                    send(question.slot(), upstream, owners, progress);
                     copied = true;
-                    send(question.slot(), content, owners, progress);
                 }
             }
+        } catch (UpstreamFailure failure) {
+            problem = "a slot that has moved waits: " + failure.getMessage();
+        } finally {
+            reading = null;
         }
         return copied;
     }
@@ -131,15 +134,23 @@ final class MovedSlots implements AutoCloseable {
         @Nullable T read() throws IOException;
     }
 
-    /** Reads from the upstream. If it fails, the owners of the slots have nothing to do with it, and this tries again later. */
-    private <T> @Nullable T read(Reading<T> reading) throws CopyFailure {
+    /** The upstream could not be read. The owners of the slots have nothing to do with it, so the log goes on. */
+    private static final class UpstreamFailure extends Exception {
+
+        private static final long serialVersionUID = 1L;
+
+        UpstreamFailure(IOException cause) {
+            super(cause.getMessage(), cause);
+        }
+    }
+
+    private static <T> @Nullable T read(Reading<T> step) throws CopyFailure, UpstreamFailure {
         try {
-            return reading.read();
+            return step.read();
         } catch (UpstreamSlots.TooLarge slot) {
             throw new CopyFailure(slot.getMessage() + ", so it cannot be copied alone");
         } catch (IOException failure) {
-            problem = "a slot that has moved waits: " + failure.getMessage();
-            return null;
+            throw new UpstreamFailure(failure);
         }
     }
 
@@ -154,14 +165,14 @@ final class MovedSlots implements AutoCloseable {
     }
 
     /**
-     * Sends the log up to the offset of a slot's content. Returns false if the upstream has failed over meanwhile: then the content may be
-     * that of a lost history.
+     * Sends the log up to the moment at which a slot was read. Returns false if the upstream has failed over meanwhile: then the values may
+     * be those of a lost history.
      */
-    private boolean reach(Content content, LogSteps log, Owners owners, Progress progress)
+    private boolean reach(Moment moment, LogSteps log, Owners owners, Progress progress)
             throws IOException, CopyFailure, InterruptedException {
         int idle = 0;
-        while (log.place().offset() < content.offset() && !copy.isClosed() && idle < LOG_WAITS_MAX) {
-            boolean more = log.step(copy.log(), content.offset());
+        while (log.place().offset() < moment.offset() && !copy.isClosed() && idle < LOG_WAITS_MAX) {
+            boolean more = log.step(copy.log(), moment.offset());
             if (!more) {
                 owners.flush();
                 news.await(LOG_WAIT_MS);
@@ -169,27 +180,35 @@ final class MovedSlots implements AutoCloseable {
             idle = more ? 0 : idle + 1;
             progress.at(log.place(), owners, !more);
         }
-        boolean reached = log.place().offset() >= content.offset() && copy.id().equals(content.id());
+        boolean reached = log.place().offset() >= moment.offset() && copy.id().equals(moment.id());
         if (!reached) {
             problem = "a slot that has moved waits for the log of " + servers.present();
         }
         return reached;
     }
 
-    private void send(int slot, Content content, Owners owners, Progress progress) throws IOException {
+    /** No checkpoint is made meanwhile, so none has only a part of the slot. */
+    private void send(int slot, UpstreamSlots upstream, Owners owners, Progress progress) throws IOException, CopyFailure, UpstreamFailure {
         long copyNumber = copyNumbers.next();
         owners.of(slot).clear(slot, copyNumber);
         progress.take(slot, copyNumber);
-        for (Value value : content.values()) {
-            String module = DumpPayload.moduleType(MemorySegment.ofArray(value.payload()));
-            if (module != null && leftOut.hasType(module)) {
-                continue;
+        try (SnapshotBatch batch = new SnapshotBatch()) {
+            int database = 0;
+            for (Value value = read(upstream::nextValue); value != null; value = read(upstream::nextValue)) {
+                if (batch.isFull() || value.database() != database) {
+                    batch.send(database, progress.previous(slot) + 1, owners, progress);
+                    database = value.database();
+                }
+                String module = DumpPayload.moduleType(value.payload());
+                if (module == null || !leftOut.hasType(module)) {
+                    Requests.restore(batch.request(slot), MemorySegment.ofArray(value.key()), value.payload(), value.expiryMs());
+                }
             }
-            Requests.restore(
-                    parts.request(slot, value.database()), MemorySegment.ofArray(value.key()), MemorySegment.ofArray(value.payload()),
-                    value.expiryMs());
+            batch.send(database, progress.previous(slot) + 1, owners, progress);
+        } catch (UpstreamFailure failure) {
+            progress.drop(slot);
+            throw failure;
         }
-        parts.send(1, owners, progress);
     }
 
     /** Another link has begun a copy with this number. The next copies of this link get higher ones. */
@@ -202,8 +221,11 @@ final class MovedSlots implements AutoCloseable {
         return problem;
     }
 
-    @Override
-    public void close() {
-        parts.close();
+    /** Ends the wait for a primary that has failed without closing its connection. From any thread. */
+    void closeIfSilent() {
+        UpstreamSlots upstream = reading;
+        if (upstream != null) {
+            upstream.closeIfSilent(TimeUnit.SECONDS.toMillis(services.configuration().number("repl-timeout").value()));
+        }
     }
 }

@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
@@ -9,15 +10,25 @@ import io.granary.node.network.Login;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The open connections of a link to owners of slots. The link waits for an owner without a timeout, because an owner may wait for its
- * replicas or its disk. Instead, the cluster decides when an owner has failed.
+ * The open connections of a link to owners of slots. The link has no timeout for an owner, because an owner may wait for its replicas or
+ * its disk. Instead, the cluster decides when an owner has failed. But the cluster does not see a connection that is dead while both nodes
+ * live. So the link also connects again if all owners are silent, each time after twice as long.
  */
 final class OwnerConnections {
 
+    private static final int SILENT_SECONDS = 10;
+    private static final String SILENCE = "the owners of the slots confirm no changes. One of them may wait for its replicas, its disk or "
+            + "a majority of the primaries";
+
     private final LinkServices services;
     private final Map<ByteConnection, NodeId> open = new ConcurrentHashMap<>();
+    @GuardedBy("this")
+    private int silentSeconds;
+    @GuardedBy("this")
+    private int silentSecondsMax = SILENT_SECONDS;
 
     OwnerConnections(LinkServices services) {
         this.services = services;
@@ -46,5 +57,32 @@ final class OwnerConnections {
                 connection.close();
             }
         });
+    }
+
+    /**
+     * Ends all waits if no owner has answered for a long time. Called once a second.
+     *
+     * @param awaited whether the owners have changes to confirm
+     */
+    synchronized void closeIfSilent(boolean awaited) {
+        boolean silent = awaited && !open.isEmpty() && open.keySet().stream().allMatch(connection -> connection.silentMs() > 1000);
+        silentSeconds = silent ? silentSeconds + 1 : 0;
+        if (silentSeconds >= silentSecondsMax) {
+            services.log().warning("The link to the followed server connects again to " + open.keySet() + ", because " + SILENCE);
+            silentSeconds = 0;
+            silentSecondsMax *= 2;
+            open.keySet().forEach(ByteConnection::close);
+        }
+    }
+
+    /** The owners have confirmed more changes. */
+    synchronized void confirmed() {
+        silentSeconds = 0;
+        silentSecondsMax = SILENT_SECONDS;
+    }
+
+    /** Not null from a long silence until the next confirmation. */
+    synchronized @Nullable String problem() {
+        return silentSecondsMax > SILENT_SECONDS ? SILENCE : null;
     }
 }

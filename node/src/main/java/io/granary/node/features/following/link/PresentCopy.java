@@ -41,6 +41,16 @@ record PresentCopy(
         return confirmed.place().stage() == Stage.LOG ? confirmed.place().offset() : -1;
     }
 
+    /** Whether the owners could confirm more without further bytes from the upstream. */
+    boolean awaitsOwners() {
+        ReceivedSnapshot snapshot = copy.snapshot();
+        return switch (confirmed.place().stage()) {
+            case CLEAR -> true;
+            case SNAPSHOT -> snapshot != null && snapshot.isComplete();
+            case LOG -> offset() < copy.log().end();
+        };
+    }
+
     /** The bytes that have arrived, plus the offset at which the log begins. */
     long arrivedBytes() {
         ReceivedSnapshot snapshot = copy.snapshot();

@@ -37,6 +37,8 @@ public final class Runner implements AutoCloseable {
     private volatile @Nullable UpstreamTopology topology;
     /** Why this node does not follow the upstream although it is the runner, or null. */
     private volatile @Nullable String reasonToWait;
+    /** Why the last poll has failed, or null. */
+    private volatile @Nullable String failure;
     private @Nullable FollowPlan followed;
     private ShardLinks shardLinks = new ShardLinks(Map.of());
     private @Nullable CopyNumbers copyNumbers;
@@ -75,10 +77,15 @@ public final class Runner implements AutoCloseable {
             try {
                 news.await(PERIOD_MS);
                 poll();
+                failure = null;
             } catch (InterruptedException _) {
                 return;
             } catch (IOException notNow) {
-                services.log().debug("The links to followed servers wait: " + notNow.getMessage());
+                String reason = String.valueOf(notNow.getMessage());
+                if (!reason.equals(failure)) {
+                    services.log().notice("The links to followed servers wait: " + reason);
+                }
+                failure = reason;
             } catch (RuntimeException | Error fault) {
                 services.faults().report("the links to followed servers", fault);
             }
@@ -87,9 +94,7 @@ public final class Runner implements AutoCloseable {
 
     private void poll() throws IOException {
         FollowPlan latest = plan;
-        boolean wanted = latest != null && latest.isInForce()
-                && services.view().get().isMine(Target.home(latest.standaloneServer()));
-        if (latest == null || !wanted) {
+        if (latest == null || !runs(latest)) {
             topology = null;
             reasonToWait = null;
             keepOnly(Set.of());
@@ -211,6 +216,11 @@ public final class Runner implements AutoCloseable {
         }
     }
 
+    /** Whether this node is the runner of a plan that is in force. */
+    boolean runs(@Nullable FollowPlan latest) {
+        return latest != null && latest.isInForce() && services.view().get().isMine(Target.home(latest.standaloneServer()));
+    }
+
     /** The links of this node; empty if it is not the runner. */
     Collection<Link> links() {
         return links.values();
@@ -234,7 +244,8 @@ public final class Runner implements AutoCloseable {
     /** Why this node has no links although it is the runner, or null. */
     @Nullable String problem() {
         UpstreamTopology present = topology;
-        return present == null ? reasonToWait : present.problem();
+        String reason = present == null ? reasonToWait : present.problem();
+        return reason == null ? failure : reason;
     }
 
     @Override

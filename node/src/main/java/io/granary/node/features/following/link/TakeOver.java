@@ -71,6 +71,8 @@ final class TakeOver {
     private final ReentrantLock turn = new ReentrantLock();
     /** The plan whose upstreams accept writes, as far as a take-over is concerned. */
     private volatile @Nullable FollowPlan clean;
+    /** The last reason why {@link #settle} has failed. Guarded by {@link #turn}. */
+    private String logged = "";
 
     /** A link and its upstream. */
     private record Side(Link link, ShardWrites upstream) {}
@@ -379,7 +381,11 @@ final class TakeOver {
             }
             clean = plan;
         } catch (IOException reason) {
-            services.log().debug("The source may still refuse writes: " + reason.getMessage());
+            String text = "The followed server may still refuse writes after an earlier take-over: " + reason.getMessage();
+            if (!text.equals(logged)) {
+                logged = text;
+                services.log().notice(text);
+            }
         } catch (CommandException stopped) {
             services.log().warning("The followed server may still refuse writes, because of its min-replicas-to-write: " + stopped.text());
         } finally {

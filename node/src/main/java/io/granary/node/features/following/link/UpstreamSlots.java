@@ -9,24 +9,31 @@ import io.granary.resp.FrameDecoder;
 import io.granary.resp.ProtocolException;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.SlotTags;
+import io.granary.slots.packed.NativeBytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads whole slots from a primary of the upstream, with ordinary commands. One transaction reads the values of all keys of a slot and the
- * end of the replication log. So the values are exactly those at this offset. For one thread.
+ * end of the replication log. So the values are exactly those at this offset. They come last in the reply, and this class holds one of them
+ * at a time, outside of the heap. For one thread.
  */
 final class UpstreamSlots implements AutoCloseable {
 
     private static final int PIECE_BYTES = 64 * 1024;
-    /** A slot may take this fraction of the heap. */
+    private static final int LINE_BYTES_MAX = 4096;
+    /** The names of the keys of a slot may take this fraction of the heap. */
     private static final int HEAP_PARTS_OF_SLOT = 8;
     private static final int DEPTH_MAX = 4;
     /** A slot with more keys is too large for one transaction. */
@@ -36,6 +43,8 @@ final class UpstreamSlots implements AutoCloseable {
     private static final int VERSION_WITH_EXPIRY_TIMES = 700;
     /** The reason if the slot has other keys than a moment ago. */
     static final String BUSY = "clients add and delete keys";
+    /** The line before the bytes of a string. */
+    private static final String STRING = "\\$\\d{1,10}";
     private static final byte[] DUMP = bytes("DUMP");
     private static final SlotTags TAGS = new SlotTags();
 
@@ -43,26 +52,33 @@ final class UpstreamSlots implements AutoCloseable {
     private final FrameDecoder decoder = new FrameDecoder((int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_SLOT),
             DEPTH_MAX);
     private final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
+    private final NativeBytes payload;
+    /** The keys of the last answer whose values have not been read. */
+    private final Deque<Name> unread = new ArrayDeque<>();
     private final byte[] lifetime;
     private final boolean hasExpiryTimes;
     private final List<Integer> databases;
+    /** The time of the upstream in the last answer. */
+    private long nowMs;
     private String reason = "";
 
     /**
-     * All keys of a slot.
+     * The moment at which a slot was read.
      *
      * @param id the replication ID of the upstream
      * @param offset the end of its log
      */
-    record Content(String id, long offset, List<Value> values) {}
+    record Moment(String id, long offset) {}
 
     /**
      * A key and its value.
      *
-     * @param payload as DUMP returns it
+     * @param payload as DUMP returns it; valid until the next value is read
      * @param expiryMs since 1970, or -1
      */
-    record Value(int database, byte[] key, byte[] payload, long expiryMs) {}
+    record Value(int database, byte[] key, MemorySegment payload, long expiryMs) {}
+
+    private record Name(int database, byte[] key) {}
 
     /** The names of the keys in one database. */
     private record Names(int database, List<byte[]> keys) {
@@ -108,6 +124,7 @@ final class UpstreamSlots implements AutoCloseable {
 
     UpstreamSlots(Server server, FollowPlan plan, LinkServices services) throws IOException {
         connection = services.nodes().openBytes(server.address(), plan.tls());
+        payload = new NativeBytes();
         try {
             Login login = new Login(plan.username(), plan.password());
             if (!login.isEmpty()) {
@@ -120,7 +137,7 @@ final class UpstreamSlots implements AutoCloseable {
             connection.send(RequestEncoder.encode("INFO", "keyspace"));
             databases = databases(next());
         } catch (IOException failure) {
-            connection.close();
+            close();
             throw failure;
         }
     }
@@ -141,17 +158,33 @@ final class UpstreamSlots implements AutoCloseable {
         return databases;
     }
 
+    private String line() throws IOException {
+        return connection.line(LINE_BYTES_MAX);
+    }
+
+    /** Reads one reply, and no byte after it. */
     private Frame next() throws IOException {
         try {
-            Frame frame = decoder.next();
+            Frame frame = null;
             while (frame == null) {
-                connection.read(piece.clear());
-                decoder.feed(piece.flip());
+                String line = line();
+                decoder.feed((line + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
                 frame = decoder.next();
+                if (frame == null && line.matches(STRING)) {
+                    read(Long.parseLong(line.substring(1)) + 2, decoder::feed);
+                    frame = decoder.next();
+                }
             }
             return frame;
         } catch (ProtocolException malformed) {
-            throw new TooLarge("the values of a slot are too long: " + malformed.getMessage());
+            throw new TooLarge("the names of the keys of a slot are too long: " + malformed.getMessage());
+        }
+    }
+
+    private void read(long length, Consumer<ByteBuffer> pieces) throws IOException {
+        for (long left = length; left > 0; ) {
+            left -= connection.read(piece.clear().limit((int) Math.min(PIECE_BYTES, left)));
+            pieces.accept(piece.flip());
         }
     }
 
@@ -169,6 +202,7 @@ final class UpstreamSlots implements AutoCloseable {
         }
         connection.send(names.toByteArray());
         List<Question> questions = new ArrayList<>();
+        int keys = 0;
         for (int slot : slots) {
             List<Names> found = new ArrayList<>();
             for (int database : databases) {
@@ -179,15 +213,13 @@ final class UpstreamSlots implements AutoCloseable {
             if (question.keys() > KEYS_MAX) {
                 throw new TooLarge("slot " + slot + " has more than " + KEYS_MAX + " keys");
             }
-            questions.add(question);
-        }
-        int keys = 0;
-        for (int i = 0; i < questions.size(); i++) {
-            keys += questions.get(i).keys();
-            if (i > 0 && keys > KEYS_AT_ONCE) {
-                return questions.subList(0, i);
+            keys += question.keys();
+            if (questions.isEmpty() || keys <= KEYS_AT_ONCE) {
+                questions.add(question);
             }
-            connection.send(values(questions.get(i)));
+        }
+        for (Question question : questions) {
+            connection.send(values(question));
         }
         return questions;
     }
@@ -224,59 +256,82 @@ final class UpstreamSlots implements AutoCloseable {
         for (Names names : question.names) {
             select(names.database(), out);
             out.writeBytes(namesOf(question.slot));
-            for (byte[] key : names.keys()) {
-                out.writeBytes(RequestEncoder.encode(DUMP, key));
-                out.writeBytes(RequestEncoder.encode(lifetime, key));
-            }
         }
         for (String request : List.of("keyspace", "replication")) {
             out.writeBytes(RequestEncoder.encode("INFO", request));
         }
         out.writeBytes(RequestEncoder.encode("TIME"));
+        for (Names names : question.names) {
+            for (byte[] key : names.keys()) {
+                select(names.database(), out);
+                out.writeBytes(RequestEncoder.encode(lifetime, key));
+                out.writeBytes(RequestEncoder.encode(DUMP, key));
+            }
+        }
         out.writeBytes(RequestEncoder.encode("EXEC"));
         return out.toByteArray();
     }
 
-    /** Reads the answer to a question. Returns null if the slot has moved or is moving, or if it has other keys than a moment ago. */
-    @Nullable Content answer(Question question) throws IOException {
-        int requests = 5 + question.names.stream().mapToInt(names -> 2 * names.keys().size() + (databases.size() > 1 ? 2 : 1)).sum();
-        for (int i = 0; i < requests; i++) {
-            Frame queued = next();
-            if (queued.isError()) {
-                reason = queued.text();
+    /**
+     * Reads the answer to a question up to its {@linkplain #nextValue values}. Returns null if the slot has moved or is moving, or if it
+     * has other keys than a moment ago.
+     */
+    @Nullable Moment answer(Question question) throws IOException {
+        while (!unread.isEmpty()) {
+            nextValue();
+        }
+        int selects = databases.size() > 1 ? 1 : 0;
+        int queued = 5 + question.names.size() * (selects + 1) + question.keys() * (selects + 2);
+        for (int i = 0; i < queued; i++) {
+            Frame reply = next();
+            if (reply.isError()) {
+                reason = reply.text();
             }
         }
-        Frame results = next();
-        if (results.isError()) {
+        if (line().startsWith("-")) {
             return null;
         }
-        List<Frame> items = results.items();
-        Map<String, String> replication = UpstreamServers.facts(items.get(items.size() - 2).text());
-        if (!databases(items.get(items.size() - 3)).equals(databases) || !"master".equals(replication.get("role"))) {
+        require(next());
+        boolean same = true;
+        for (Names names : question.names) {
+            requireSelected();
+            same &= names.equal(require(next()));
+            names.keys().forEach(key -> unread.add(new Name(names.database(), key)));
+        }
+        List<Integer> withKeys = databases(require(next()));
+        Map<String, String> replication = UpstreamServers.facts(require(next()).text());
+        if (!withKeys.equals(databases) || !"master".equals(replication.get("role"))) {
             throw new IOException("the source has changed");
         }
-        List<Frame> time = items.getLast().items();
-        long nowMs = Long.parseLong(time.get(0).text()) * 1000 + Long.parseLong(time.get(1).text()) / 1000;
-        List<Value> values = new ArrayList<>();
-        int at = 1;
-        for (Names names : question.names) {
-            at += databases.size() > 1 ? 1 : 0;
-            if (!names.equal(items.get(at++))) {
-                reason = BUSY;
-                return null;
+        List<Frame> time = require(next()).items();
+        nowMs = Long.parseLong(time.get(0).text()) * 1000 + Long.parseLong(time.get(1).text()) / 1000;
+        if (!same) {
+            reason = BUSY;
+            return null;
+        }
+        return new Moment(
+                String.valueOf(replication.get("master_replid")), Long.parseLong(String.valueOf(replication.get("master_repl_offset"))));
+    }
+
+    /** The next value of the last answer, database by database. Returns null after the last one. */
+    @Nullable Value nextValue() throws IOException {
+        for (Name name = unread.poll(); name != null; name = unread.poll()) {
+            requireSelected();
+            long lifetimeMs = Long.parseLong(require(next()).text());
+            String line = line();
+            if (line.matches(STRING)) {
+                payload.clear();
+                read(Long.parseLong(line.substring(1)), bytes -> payload.append(MemorySegment.ofBuffer(bytes), 0, bytes.remaining()));
+                line();
+                return new Value(name.database(), name.key(), payload.segment().asSlice(0, payload.length()),
+                        lifetimeMs < 0 || hasExpiryTimes ? lifetimeMs : nowMs + lifetimeMs);
             }
-            for (byte[] key : names.keys()) {
-                Frame payload = items.get(at++);
-                long lifetimeMs = Long.parseLong(items.get(at++).text());
-                if (payload instanceof Frame.Bulk bulk) {
-                    values.add(new Value(names.database(), key, bulk.bytes(), lifetimeMs < 0 || hasExpiryTimes ? lifetimeMs
-                            : nowMs + lifetimeMs));
-                }
+            // the key may have expired
+            if (!line.equals("$-1")) {
+                throw new IOException("the source answers DUMP with '" + line + "'");
             }
         }
-        return new Content(
-                String.valueOf(replication.get("master_replid")), Long.parseLong(String.valueOf(replication.get("master_repl_offset"))),
-                values);
+        return null;
     }
 
     /** Why a slot could not be read at last. */
@@ -284,8 +339,16 @@ final class UpstreamSlots implements AutoCloseable {
         return reason;
     }
 
+    /** Ends the wait for an upstream that has sent nothing for so long. From any thread. */
+    void closeIfSilent(long ms) {
+        if (connection.silentMs() > ms) {
+            connection.close();
+        }
+    }
+
     @Override
     public void close() {
+        payload.close();
         connection.close();
     }
 }

@@ -101,9 +101,12 @@ final class UpstreamWrites implements AutoCloseable {
         return slots;
     }
 
-    /** The names of its search indexes; none if the server has no search, or this user may not ask. */
-    List<String> indexes() throws IOException {
+    /** The names of the search indexes; null if the user may not ask for them. */
+    @Nullable List<String> indexes() throws IOException {
         Frame names = connection.ask(RequestEncoder.encode("FT._LIST"));
+        if (names.isError() && names.text().startsWith("NOPERM")) {
+            return null;
+        }
         return names instanceof Frame.Array ? names.items().stream().map(Frame::text).sorted().toList() : List.of();
     }
 
