@@ -6,22 +6,30 @@ import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** Names the users and the cached scripts of an old server. Neither {@code follow} nor {@code import} copies them. */
 public final class Belongings {
+
+    /** Before Redis 7, the statistics have no subcommands. */
+    private static final Pattern SCRIPTS = Pattern.compile("cmdstat_(evalsha|script:|script\\|load)");
 
     private Belongings() {}
 
     /** What the operator has to do about them. */
     public static List<String> warnings(Connection server, Connection target) throws IOException {
         List<String> warnings = new ArrayList<>();
-        List<String> users = new ArrayList<>(users(server));
-        users.removeAll(users(target));
-        users.remove("default");
-        if (!users.isEmpty()) {
-            warnings.add("these users are not copied: " + String.join(", ", users) + ". Create those that you need with ACL SETUSER");
+        try {
+            List<String> users = new ArrayList<>(users(server));
+            users.removeAll(users(target));
+            users.remove("default");
+            if (!users.isEmpty()) {
+                warnings.add("these users are not copied: " + String.join(", ", users) + ". Create those that you need with ACL SETUSER");
+            }
+        } catch (ErrorReply refusal) {
+            warnings.add("users are not copied, and cannot be compared: " + refusal.getMessage());
         }
-        if (server.text("INFO", "commandstats").contains("cmdstat_evalsha")) {
+        if (SCRIPTS.matcher(server.text("INFO", "commandstats")).find()) {
             warnings.add("cached scripts are not copied. Applications that use EVALSHA have to send a script again after NOSCRIPT, "
                     + "as most clients do");
         }
@@ -31,8 +39,11 @@ public final class Belongings {
     private static List<String> users(Connection server) throws IOException {
         try {
             return server.call("ACL", "USERS").items().stream().map(Frame::text).toList();
-        } catch (ErrorReply _) {
-            return List.of();   // a server before Redis 6, or a user who may not ask
+        } catch (ErrorReply refusal) {
+            if (String.valueOf(refusal.getMessage()).startsWith("NOPERM")) {
+                throw refusal;
+            }
+            return List.of();   // a server before Redis 6
         }
     }
 }

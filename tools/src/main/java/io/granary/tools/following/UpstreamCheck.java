@@ -35,6 +35,7 @@ public final class UpstreamCheck {
 
     private final Upstream upstream;
     private final Connection target;
+    private long examinedKeys;
 
     /** @param target a connection to the databases that will get the keys */
     public UpstreamCheck(Upstream upstream, Connection target) {
@@ -78,11 +79,11 @@ public final class UpstreamCheck {
             for (int database : Databases.withKeys(primary.info())) {
                 try {
                     target.call("SELECT", database);
-                } catch (ErrorReply _) {
+                } catch (ErrorReply refused) {
                     throw new IOException(primary.address() + " has keys in database " + database
-                            + ", and the target has no such database. "
+                            + ", which the target cannot select (" + refused.getMessage() + "). "
                             + "Set cluster-databases on its nodes, or add --standalone-server 1, which copies all databases into a "
-                            + "server with 16 databases inside the cluster");
+                            + "server with 16 databases inside the cluster", refused);
                 }
             }
         }
@@ -152,8 +153,13 @@ public final class UpstreamCheck {
         return lacks;
     }
 
+    /** Of how many keys {@link #lacks} has seen the type. */
+    public long examinedKeys() {
+        return examinedKeys;
+    }
+
     /** How many of some random keys have each type that Granary lacks. */
-    private static Map<String, Long> countTypes(UpstreamPrimary primary) throws IOException {
+    private Map<String, Long> countTypes(UpstreamPrimary primary) throws IOException {
         Map<String, Long> types = new TreeMap<>();
         for (int database : Databases.withKeys(primary.info())) {
             try {
@@ -165,14 +171,17 @@ public final class UpstreamCheck {
         return types;
     }
 
-    private static Map<String, Long> countTypes(int database, Connection connection) throws IOException {
+    private Map<String, Long> countTypes(int database, Connection connection) throws IOException {
         Map<String, Long> types = new TreeMap<>();
         List<Frame> keys = Databases.callAllIn(database, connection::callAll, Collections.nCopies(SAMPLE, new Object[] {"RANDOMKEY"}));
         List<Object[]> questions = keys.stream().filter(Bulk.class::isInstance).distinct()
                 .map(key -> new Object[] {"TYPE", ((Bulk) key).bytes()}).toList();
         for (Frame answer : Databases.callAllIn(database, connection::callAll, questions)) {
-            if (!(answer instanceof ErrorFrame) && !TYPES.contains(answer.text()) && !NO_TYPES.contains(answer.text())) {
-                types.merge(answer.text(), 1L, Long::sum);
+            if (!(answer instanceof ErrorFrame) && !NO_TYPES.contains(answer.text())) {
+                examinedKeys++;
+                if (!TYPES.contains(answer.text())) {
+                    types.merge(answer.text(), 1L, Long::sum);
+                }
             }
         }
         return types;

@@ -15,6 +15,7 @@ import io.granary.tools.following.Findings;
 import io.granary.tools.following.FollowState;
 import io.granary.tools.following.Follower;
 import io.granary.tools.following.Lack;
+import io.granary.tools.following.Room;
 import io.granary.tools.following.Upstream;
 import io.granary.tools.following.UpstreamCheck;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -56,7 +58,7 @@ final class FollowCommand implements Callable<Integer> {
                     + "The check shows the names")
     private List<String> leaveOut = List.of();
 
-    @Option(names = "--dry-run", description = "only check the old server")
+    @Option(names = "--dry-run", description = "only check the old server, and say what was checked")
     private boolean dryRun;
 
     @Mixin
@@ -117,6 +119,12 @@ final class FollowCommand implements Callable<Integer> {
             try (Follower follower = new Follower(survey, options.access())) {
                 tell(follower.check(order, upstream.addresses(), options.patientAccess()), facts);
             }
+            Room room = Room.of(upstream, survey, standaloneServer);
+            tell(room, facts);
+            facts.put("examinedKeys", check.examinedKeys());
+            if (dryRun) {
+                tellChecked(upstream.addresses(), check.examinedKeys(), room);
+            }
             return tell(old, lacks, modules);
         } catch (ErrorReply refused) {
             throw SourceLogin.refused(old, refused);
@@ -141,6 +149,33 @@ final class FollowCommand implements Callable<Integer> {
         facts.put("uses", lack.uses());
         facts.put("blocks", lack.blocks());
         return facts;
+    }
+
+    private void tellChecked(List<Address> primaries, long examinedKeys, Room room) {
+        Screen screen = options.screen();
+        screen.say("Checked the old primaries " + primaries.stream().map(Address::toString).collect(Collectors.joining(", ")) + ":");
+        screen.say("  that they accept replicas, and that the cluster has their databases");
+        screen.say("  the version, the modules, the commands that clients have called, and the types of "
+                + Table.counted(examinedKeys, "random key", "random keys"));
+        screen.say("  the users, cached scripts and search indexes, which are not copied");
+        screen.say("  whether a take-over can make them refuse writes");
+        screen.say("  " + sizes(room));
+        screen.say("Nothing was copied");
+    }
+
+    private static String sizes(Room room) {
+        return "the data take " + Table.size(room.dataBytes()) + " at the old side, and " + (room.freeBytes().isEmpty()
+                ? "the cluster has no maxmemory" : "maxmemory of the cluster leaves room for " + Table.size(room.freeBytes().getAsLong()));
+    }
+
+    /** Only a warning, because Granary may need less memory than the old server. */
+    private void tell(Room room, Map<String, Object> facts) {
+        facts.put("dataBytes", room.dataBytes());
+        room.freeBytes().ifPresent(bytes -> facts.put("freeBytes", bytes));
+        if (!room.isEnough()) {
+            options.screen().warn("the cluster may be too small: " + sizes(room) + ". Raise maxmemory"
+                    + (standaloneServer == 0 ? ", or add primaries" : ""));
+        }
     }
 
     private void tell(Findings findings, Map<String, Object> facts) {

@@ -114,7 +114,7 @@ public final class Importing implements AutoCloseable {
      */
     public List<String> copyIndexes(List<String> names, Consumer<String> problems) throws IOException {
         IndexCopy indexes = new IndexCopy(source.connection(), target, style.replace, names);
-        indexes.run();
+        indexes.run(!info().text("granary_version").isEmpty());
         indexes.problems().forEach(problems);
         return indexes.copied();
     }

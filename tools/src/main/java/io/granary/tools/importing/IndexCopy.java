@@ -61,8 +61,14 @@ final class IndexCopy {
         }
     }
 
-    void run() throws IOException {
-        for (Frame frame : indexes()) {
+    /** @param listsNames whether the server lists its aliases and dictionaries */
+    void run(boolean listsNames) throws IOException {
+        List<Frame> indexes = indexes();
+        if (!indexes.isEmpty() && !listsNames && names.isEmpty()) {
+            problems.add("aliases of search indexes and dictionaries are not copied, because the server does not list them. "
+                    + "If it has some, name them with --search-names");
+        }
+        for (Frame frame : indexes) {
             String name = frame.text();
             if (attempt("the search index " + name, () -> copy(name))) {
                 copied.add(name);
@@ -127,7 +133,11 @@ final class IndexCopy {
     private List<Frame> words(String dictionary) throws IOException {
         try {
             return source.call("FT.DICTDUMP", bytes(dictionary)).items();
-        } catch (ErrorReply _) {
+        } catch (ErrorReply refusal) {
+            String reason = Reason.of(refusal);
+            if (!reason.contains("could not open dict key") && !reason.contains("unknown command")) {
+                problems.add("the server does not tell the words of the dictionary " + dictionary + ": " + reason);
+            }
             return List.of();
         }
     }
