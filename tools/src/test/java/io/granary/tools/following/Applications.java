@@ -40,14 +40,25 @@ final class Applications implements AutoCloseable {
         writers.forEach(NumberedWriter::release);
     }
 
-    /** Runs {@code granary take-over}, and checks how long the applications waited. */
-    void takeOver(String node, double waitMsMax) {
+    /** Runs {@code granary take-over}, and checks how long the applications waited, unless they have to be stopped. */
+    void takeOver(String node, double waitMsMax, boolean stopsWriters) {
+        if (stopsWriters) {
+            takeOverWithStoppedWriters(node);
+            return;
+        }
         Run run = Run.expecting(0, "take-over", node);
         assertThat(run.out()).contains("has taken over");
         awaitMoved();
         double busyMs = writers.stream().mapToDouble(NumberedWriter::longestWriteMs).max().orElse(0);
         System.out.printf("writers waited %.0f ms, for another write at most %.0f ms; %s%n", waitedMs(), busyMs, run.out().lines().findFirst().orElse(""));
         assertThat(waitedMs()).isLessThan(waitMsMax + WRITES_OF_A_MOVE * busyMs);
+    }
+
+    private void takeOverWithStoppedWriters(String node) {
+        hold();
+        assertThat(Run.expecting(0, "take-over", node, "--writers-stopped").out()).contains("has taken over");
+        release();
+        awaitMoved();
     }
 
     /** Waits until all applications write at the new place, and stops them. */

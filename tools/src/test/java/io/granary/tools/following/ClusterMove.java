@@ -11,6 +11,7 @@ import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
 import io.granary.tools.trial.Program;
 import io.granary.tools.trial.TrialCluster;
@@ -36,17 +37,25 @@ final class ClusterMove implements AutoCloseable {
     private static final Access ACCESS = Access.within(60_000);
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
+    private final boolean stopsWriters;
     private final TrialCluster source;
     private final NewCluster target;
     private final Applications applications = new Applications();
 
-    /**
-     * @param program the server of the old cluster
-     * @param replicas how many each primary of the new cluster has
-     */
-    ClusterMove(Path folder, Program program, int replicas) throws IOException {
+    /** @param replicas how many each primary of the new cluster has */
+    ClusterMove(OldServer program, Path folder, int replicas) throws IOException {
+        this(program.program(), program.allowingDebug(), program.needsStoppedWriters(), folder, replicas);
+    }
+
+    /** A move from a cluster of Granary. */
+    ClusterMove(Path folder, int replicas) throws IOException {
+        this(Program.granary(TestLauncher.writeTo(folder)), List.of("--enable-debug-command", "yes"), false, folder, replicas);
+    }
+
+    private ClusterMove(Program program, List<String> directives, boolean stopsWriters, Path folder, int replicas) throws IOException {
+        this.stopsWriters = stopsWriters;
         source = TrialCluster.start(
-                Collections.nCopies(NODES, program), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS, "--enable-debug-command", "yes");
+                Collections.nCopies(NODES, program), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS, directives.toArray(String[]::new));
         target = NewCluster.start(
                 ClusterPlan.of(3, replicas, "--enable-debug-command", "yes"), source.nodes().stream().map(TrialNode::address).toList());
     }
@@ -155,7 +164,7 @@ final class ClusterMove implements AutoCloseable {
 
     /** Moves the applications, and checks that nothing is missing, changed or done twice, and how long they waited. */
     void takeOver(double waitMsMax) throws IOException {
-        applications.takeOver(target.any(), waitMsMax);
+        applications.takeOver(target.any(), waitMsMax, stopsWriters);
         try (Contents before = Contents.ofCluster(anySource()); Contents after = Contents.ofCluster(Address.parse(target.any()))) {
             applications.check(before, after);
         }

@@ -27,6 +27,8 @@ final class Contents implements AutoCloseable {
     private static final Access ACCESS = Access.within(60_000);
     private static final int PAGE = 1000;
     private static final int FAULTS_MAX = 20;
+    /** So much later than at Redis 6 a key may expire, because its change was under way. */
+    private static final long LATE_MS_MAX = 120_000;
 
     /** The connection to the owner of each slot. */
     private final Connection[] owners = new Connection[Slot.COUNT];
@@ -107,17 +109,26 @@ final class Contents implements AutoCloseable {
         long now = System.currentTimeMillis();
         here.forEach((key, facts) -> {
             Facts others = there.get(key);
-            if (!facts.livesAt(now) && (others == null || !others.livesAt(now))) {
+            long slackMs = facts.isExact() && (others == null || others.isExact()) ? 0 : LATE_MS_MAX;
+            if (!facts.livesAt(now + slackMs) && (others == null || !others.livesAt(now + slackMs))) {
                 return;
             }
-            if (!facts.equals(others)) {
+            if (others == null || !facts.isLike(others, slackMs)) {
                 differences.add(new Difference(database, key.text(), facts.toString(), String.valueOf(others)));
             }
         });
     }
 
-    /** @param expiryMs as PEXPIRETIME returns it */
-    private record Facts(String type, String digest, long expiryMs) {
+    /**
+     * @param expiryMs as PEXPIRETIME returns it
+     * @param isExact false for Redis 6, which tells its clients and its replicas only how long a key still lives
+     */
+    private record Facts(String type, String digest, long expiryMs, boolean isExact) {
+
+        boolean isLike(Facts other, long slackMs) {
+            return type.equals(other.type) && digest.equals(other.digest) && Math.abs(expiryMs - other.expiryMs) <= slackMs;
+        }
+
         boolean livesAt(long ms) {
             return !type.equals("none") && (expiryMs < 0 || expiryMs > ms);
         }
@@ -133,11 +144,15 @@ final class Contents implements AutoCloseable {
                 questions.add(new Object[] {"TYPE", name});
                 questions.add(new Object[] {"DEBUG", "DIGEST-VALUE", name});
                 questions.add(new Object[] {"PEXPIRETIME", name});
+                questions.add(new Object[] {"PTTL", name});
             }
             List<Frame> replies = Databases.callAllIn(database, share.getKey()::callAll, questions);
             for (int i = 0; i < share.getValue().size(); i++) {
-                facts.put(share.getValue().get(i), new Facts(replies.get(3 * i).text(), digest(replies.get(3 * i + 1)),
-                        Long.parseLong(replies.get(3 * i + 2).text())));
+                List<Frame> told = replies.subList(4 * i, 4 * i + 4);
+                boolean exact = !told.get(2).isError();
+                long ms = Long.parseLong(told.get(exact ? 2 : 3).text());
+                facts.put(share.getValue().get(i),
+                        new Facts(told.get(0).text(), digest(told.get(1)), exact || ms < 0 ? ms : System.currentTimeMillis() + ms, exact));
             }
         }
         return facts;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
 import java.io.IOException;
@@ -15,10 +16,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Applications move from a redis-server to a cluster while they write. */
+/** Applications move from a server to a cluster while they write. A take-over from Redis 6 needs stopped writers. */
 @Tag("system")
 class FollowTest {
 
@@ -34,28 +34,29 @@ class FollowTest {
     @TempDir
     private Path folder;
 
-    private Move move(int standaloneServer, boolean replicas, int keys, long paceNanos, String... directives) throws IOException {
+    private Move move(OldServer program, int standaloneServer, boolean replicas, int keys, long paceNanos, String... directives)
+            throws IOException {
         System.out.println("seed " + seed);
-        Move move = new Move(folder, standaloneServer, replicas, directives);
+        Move move = new Move(program, folder, standaloneServer, replicas, directives);
         move.fill(keys);
         move.startWriters(seed, paceNanos);
         return move;
     }
 
-    @Test
+    @EachOldServer
     @Tag("soak")
-    void tenDatabasesMoveIntoAStandaloneServerWithoutALostWrite() throws IOException {
-        try (Move move = move(1, false, 5000, PACE_NANOS)) {
+    void tenDatabasesMoveIntoAStandaloneServerWithoutALostWrite(OldServer program) throws IOException {
+        try (Move move = move(program, 1, false, 5000, PACE_NANOS)) {
             move.follow();
             move.applications().awaitWrites(200);
             move.takeOver(WAIT_MS_MAX);
         }
     }
 
-    @Test
+    @EachOldServer
     @Tag("seeded")
-    void noWriteIsLostOrDoneTwiceWhileBothSidesFail() throws IOException {
-        try (Move move = move(0, true, 5000, 4 * PACE_NANOS)) {
+    void noWriteIsLostOrDoneTwiceWhileBothSidesFail(OldServer program) throws IOException {
+        try (Move move = move(program, 0, true, 5000, 4 * PACE_NANOS)) {
             move.follow();
             failInTurn(move);
             move.failOverOldServer();
@@ -65,11 +66,11 @@ class FollowTest {
         }
     }
 
-    @Test
+    @EachOldServer(except = "REDIS_6")
     @Tag("soak")
     @Tag("seeded")
-    void aKilledCommandDoesNotEndTheTakeOver() throws IOException {
-        try (Move move = move(0, false, 1000, PACE_NANOS)) {
+    void aKilledCommandDoesNotEndTheTakeOver(OldServer program) throws IOException {
+        try (Move move = move(program, 0, false, 1000, PACE_NANOS)) {
             move.follow();
             move.applications().awaitWrites(20);
             move.takeOverAndKill(new Random(seed).nextInt(100));
@@ -78,9 +79,10 @@ class FollowTest {
         }
     }
 
-    @Test
-    void ofTwoTakeOversAtOnceTheSecondChangesNothing() throws Exception {
-        try (Move move = move(0, false, 1000, PACE_NANOS); ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+    @EachOldServer(except = "REDIS_6")
+    void ofTwoTakeOversAtOnceTheSecondChangesNothing(OldServer program) throws Exception {
+        try (Move move = move(program, 0, false, 1000, PACE_NANOS);
+                ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             move.follow();
             move.applications().awaitWrites(20);
             Future<Boolean> one = threads.submit(move::asksToTakeOver);
@@ -92,11 +94,11 @@ class FollowTest {
         }
     }
 
-    @Test
+    @EachOldServer(except = "REDIS_6")
     @Tag("soak")
     @Tag("seeded")
-    void aTakeOverIsCompletedOrUndoneIfTheNodeThatLeadsItFails() throws IOException {
-        try (Move move = move(0, true, 1000, 4 * PACE_NANOS)) {
+    void aTakeOverIsCompletedOrUndoneIfTheNodeThatLeadsItFails(OldServer program) throws IOException {
+        try (Move move = move(program, 0, true, 1000, 4 * PACE_NANOS)) {
             move.follow();
             move.applications().awaitWrites(20);
             move.takeOverAndKill(new Random(seed).nextInt(300));
@@ -111,9 +113,9 @@ class FollowTest {
     }
 
     /** Its lease is still valid for a moment. Its replica lacks the decision, and the results of some commands over several slots. */
-    @Test
-    void aLeaderThatIsCutOffInTheLastStepDoesNotTakeOverAlone() throws IOException {
-        try (Move move = move(0, true, 1000, 4 * PACE_NANOS)) {
+    @EachOldServer(except = "REDIS_6")
+    void aLeaderThatIsCutOffInTheLastStepDoesNotTakeOverAlone(OldServer program) throws IOException {
+        try (Move move = move(program, 0, true, 1000, 4 * PACE_NANOS)) {
             NewCluster cluster = move.cluster();
             EmbeddedNode leader = cluster.owner(HOME_OF_LINK);
             EmbeddedNode replica = cluster.replicaOf(leader);
@@ -151,10 +153,10 @@ class FollowTest {
     }
 
     /** The server sends no pings, because the leader would wait until its replica has them, too. */
-    @Test
+    @EachOldServer(except = "REDIS_6")
     @Tag("soak")
-    void aNodeWhoseDecisionWasLostCanLeadTheNextTakeOver() throws IOException {
-        try (Move move = move(0, true, 1000, 4 * PACE_NANOS, "--repl-ping-replica-period", "3600")) {
+    void aNodeWhoseDecisionWasLostCanLeadTheNextTakeOver(OldServer program) throws IOException {
+        try (Move move = move(program, 0, true, 1000, 4 * PACE_NANOS, "--repl-ping-replica-period", "3600")) {
             NewCluster cluster = move.cluster();
             EmbeddedNode leader = cluster.owner(HOME_OF_LINK);
             EmbeddedNode replica = cluster.replicaOf(leader);
@@ -185,10 +187,10 @@ class FollowTest {
     }
 
     /** The system property {@code granary.keys} can name another number of keys. */
-    @Test
+    @EachOldServer
     @Tag("soak")
-    void aMillionKeysMoveWhileBothSidesFail() throws IOException {
-        try (Move move = move(0, true, Integer.getInteger("granary.keys", 1_000_000), PACE_NANOS)) {
+    void aMillionKeysMoveWhileBothSidesFail(OldServer program) throws IOException {
+        try (Move move = move(program, 0, true, Integer.getInteger("granary.keys", 1_000_000), PACE_NANOS)) {
             move.follow();
             for (int round = 0; round < ROUNDS; round++) {
                 failInTurn(move);

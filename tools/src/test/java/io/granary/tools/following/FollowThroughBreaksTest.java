@@ -2,6 +2,7 @@ package io.granary.tools.following;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.slots.tier.EachOldServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -22,12 +23,12 @@ class FollowThroughBreaksTest {
     @TempDir
     private Path folder;
 
-    @Test
+    @EachOldServer
     @Tag("seeded")
-    void everythingIsEqualAfterBreaksOfTheSnapshotTheLineAndTheSource() throws IOException {
+    void everythingIsEqualAfterBreaksOfTheSnapshotTheLineAndTheSource(OldServer program) throws IOException {
         long seed = Long.getLong("granary.seed", 1);
         System.out.println("seed " + seed);
-        try (Move move = new Move(folder, 0, false, "--repl-backlog-size", Integer.toString(Move.BACKLOG_BYTES))) {
+        try (Move move = new Move(program, folder, 0, false, "--repl-backlog-size", Integer.toString(Move.BACKLOG_BYTES))) {
             move.fill(KEYS);
             move.startWriters(seed, PACE_NANOS);
 
@@ -56,7 +57,7 @@ class FollowThroughBreaksTest {
     void nothingIsMissingAfterTheLineWasDownForTenMinutes() throws IOException, InterruptedException {
         long seed = Long.getLong("granary.seed", 1);
         System.out.println("seed " + seed);
-        try (Move move = new Move(folder, 0, false)) {
+        try (Move move = new Move(OldServer.REDIS_7, folder, 0, false)) {
             move.fill(KEYS);
             move.startWriters(seed, 5 * PACE_NANOS);
             move.follow();

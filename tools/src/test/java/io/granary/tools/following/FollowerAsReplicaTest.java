@@ -4,17 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.Patience;
+import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.client.Connection;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** The old server counts the cluster as a replica. That must not disturb its clients and its operator. */
 @Tag("system")
@@ -27,8 +25,7 @@ class FollowerAsReplicaTest {
     private Path folder;
 
     /** With only the acknowledgement of each second, the waits would take 20 seconds. */
-    @ParameterizedTest
-    @EnumSource(names = "REDIS_7")
+    @EachOldServer
     void waitIsAnsweredAtOnceAndFailoverChoosesTheRealReplica(OldServer program) throws IOException {
         try (OldSide old = new OldSide(program, folder)) {
             TrialNode primary = old.start("--repl-ping-replica-period", "3600");
@@ -51,16 +48,9 @@ class FollowerAsReplicaTest {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"REDIS_6", "REDIS_8", "VALKEY_9"})
-    @Tag("soak")
-    void otherServersAreNotDisturbedEither(OldServer program) throws IOException {
-        waitIsAnsweredAtOnceAndFailoverChoosesTheRealReplica(program);
-    }
-
-    @Test
-    void shutdownDoesNotWaitForItsTimeout() throws IOException {
-        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+    @EachOldServer(except = "REDIS_6")
+    void shutdownDoesNotWaitForItsTimeout(OldServer program) throws IOException {
+        try (OldSide old = new OldSide(program, folder)) {
             TrialNode server = old.start("--shutdown-timeout", "3600");
             old.follow(server);
             old.requireFollowing(server);

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The move of applications from a redis-server with ten databases to a cluster of three shards, with the commands that an operator would
+ * The move of applications from a server with ten databases to a cluster of three shards, with the commands that an operator would
  * type. The server is behind a line that can be cut.
  */
 final class Move implements AutoCloseable {
@@ -35,6 +35,7 @@ final class Move implements AutoCloseable {
     private static final int BATCH = 1000;
     static final Duration PATIENCE = Duration.ofMinutes(2);
 
+    private final OldServer program;
     private final int standaloneServer;
     private final NewCluster cluster;
     private final Line line;
@@ -47,11 +48,12 @@ final class Move implements AutoCloseable {
      * @param replicas whether the server and each primary of the cluster have a replica
      * @param directives of the server
      */
-    Move(Path folder, int standaloneServer, boolean replicas, String... directives) throws IOException {
+    Move(OldServer program, Path folder, int standaloneServer, boolean replicas, String... directives) throws IOException {
+        this.program = program;
         this.standaloneServer = standaloneServer;
-        server = OldServer.REDIS_7.start(folder.resolve("old"), directives);
+        server = program.start(folder.resolve("old"), directives);
         String port = Integer.toString(server.address().port());
-        replica = replicas ? OldServer.REDIS_7.start(folder.resolve("replica"), "--replicaof", Address.LOOPBACK, port) : null;
+        replica = replicas ? program.start(folder.resolve("replica"), "--replicaof", Address.LOOPBACK, port) : null;
         line = new Line(server.address());
         cluster = NewCluster.start(ClusterPlan.of(3, replicas ? 1 : 0, "--cluster-databases", "16",
                 "--enable-debug-command", "yes", "--cluster-shared", "functions"), List.of());
@@ -159,7 +161,7 @@ final class Move implements AutoCloseable {
 
     /** Moves the applications, and checks that nothing is missing, changed or done twice, and how long they waited. */
     void takeOver(double waitMsMax) throws IOException {
-        applications.takeOver(cluster.any(), waitMsMax);
+        applications.takeOver(cluster.any(), waitMsMax, program.needsStoppedWriters());
         check();
     }
 

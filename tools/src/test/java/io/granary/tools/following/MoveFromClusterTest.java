@@ -1,15 +1,12 @@
 package io.granary.tools.following;
 
-import io.granary.tools.cluster.TestLauncher;
-import io.granary.tools.trial.Program;
+import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Applications move from one cluster to another while they write. Meanwhile, slots of the old cluster move, and one of its primaries fails. */
 @Tag("system")
@@ -28,11 +25,11 @@ class MoveFromClusterTest {
     @TempDir
     private Path folder;
 
-    @Test
+    @EachOldServer
     @Tag("seeded")
-    void allWritesArriveOnceWhileTheOldClusterMovesSlotsAndFailsOver() throws IOException {
+    void allWritesArriveOnceWhileTheOldClusterMovesSlotsAndFailsOver(OldServer program) throws IOException {
         System.out.println("seed " + seed);
-        try (ClusterMove move = new ClusterMove(folder, OldServer.REDIS_7.program(), 0)) {
+        try (ClusterMove move = new ClusterMove(program, folder, 0)) {
             move.fill(KEYS);
             move.startWriters(seed, PACE_NANOS);
             move.follow();
@@ -45,16 +42,19 @@ class MoveFromClusterTest {
         }
     }
 
-    /** The server of the old cluster. */
-    enum Source {
-        VALKEY,
-        GRANARY;
+    @EachOldServer
+    @Tag("soak")
+    void aMillionKeysMoveWhileBothSidesFail(OldServer program) throws IOException {
+        try (ClusterMove move = new ClusterMove(program, folder, 1)) {
+            moveWhileBothSidesFail(move);
+        }
+    }
 
-        Program in(Path folder) throws IOException {
-            if (this == GRANARY) {
-                return Program.granary(TestLauncher.writeTo(folder));
-            }
-            return OldServer.VALKEY_9.program();
+    @Test
+    @Tag("soak")
+    void aMillionKeysMoveFromGranaryWhileBothSidesFail() throws IOException {
+        try (ClusterMove move = new ClusterMove(folder, 1)) {
+            moveWhileBothSidesFail(move);
         }
     }
 
@@ -62,30 +62,25 @@ class MoveFromClusterTest {
      * In turn, the line is cut, slots move in both clusters, and a primary of each fails. The system property {@code granary.keys} can name
      * another number of keys.
      */
-    @ParameterizedTest
-    @EnumSource
-    @Tag("soak")
-    void aMillionKeysMoveWhileBothSidesFail(Source source) throws IOException {
+    private void moveWhileBothSidesFail(ClusterMove move) throws IOException {
         System.out.println("seed " + seed);
-        try (ClusterMove move = new ClusterMove(folder, source.in(folder), 1)) {
-            move.fill(Integer.getInteger("granary.keys", 1_000_000));
-            move.startWriters(seed, PACE_NANOS);
-            move.follow();
-            for (int round = 0; round < ROUNDS; round++) {
-                move.cutLine();
-                move.applications().awaitWrites(100);
-                move.mendLine();
-                move.applications().awaitWrites(10);
-                move.target().moveSlots(1000);
-                move.moveSlotsOfSource(SLOTS);
-                move.awaitChanges();
-                move.target().failOver(HOME_OF_LINKS);
-                TrialNode failed = move.failOverSource();
-                move.applications().awaitWrites(20);
-                move.awaitChanges();
-                move.restart(failed);
-            }
-            move.takeOver(WAIT_MS_MAX);
+        move.fill(Integer.getInteger("granary.keys", 1_000_000));
+        move.startWriters(seed, PACE_NANOS);
+        move.follow();
+        for (int round = 0; round < ROUNDS; round++) {
+            move.cutLine();
+            move.applications().awaitWrites(100);
+            move.mendLine();
+            move.applications().awaitWrites(10);
+            move.target().moveSlots(1000);
+            move.moveSlotsOfSource(SLOTS);
+            move.awaitChanges();
+            move.target().failOver(HOME_OF_LINKS);
+            TrialNode failed = move.failOverSource();
+            move.applications().awaitWrites(20);
+            move.awaitChanges();
+            move.restart(failed);
         }
+        move.takeOver(WAIT_MS_MAX);
     }
 }

@@ -32,12 +32,19 @@ public enum OldServer {
         return new Program(name(), List.of(path.toString()));
     }
 
+    List<String> allowingDebug() {
+        return this == REDIS_6 ? List.of() : List.of("--enable-debug-command", "yes");
+    }
+
+    /** Whether a take-over needs {@code --writers-stopped}. */
+    boolean needsStoppedWriters() {
+        return this == REDIS_6;
+    }
+
     /** Starts a server that saves only on request, and sends a snapshot without delay. Returns when it answers. */
     public TrialNode start(Path folder, String... directives) throws IOException {
         List<String> all = new ArrayList<>(List.of("--save", "", "--repl-diskless-sync-delay", "0"));
-        if (this != REDIS_6) {
-            all.addAll(List.of("--enable-debug-command", "yes"));
-        }
+        all.addAll(allowingDebug());
         all.addAll(List.of(directives));
         List<String> words = new ArrayList<>(program().words());
         if (Files.exists(folder.resolve(CONFIGURATION))) {

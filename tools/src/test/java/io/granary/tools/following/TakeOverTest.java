@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.NodePorts;
 import io.granary.slots.Slot;
+import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.TestLauncher;
@@ -17,17 +18,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** After a take-over, the old side accepts no write and keeps no client. If that is not sure, there is no take-over. */
+/**
+ * After a take-over, the old side accepts no write and keeps no client. If that is not sure, there is no take-over. With
+ * Redis 6 it is never sure.
+ */
 @Tag("system")
 @ExtendWith(Patience.class)
 class TakeOverTest {
@@ -39,8 +38,7 @@ class TakeOverTest {
     @TempDir
     private Path folder;
 
-    @ParameterizedTest
-    @EnumSource(names = {"REDIS_7", "REDIS_8", "VALKEY_9"})
+    @EachOldServer(usually = {"REDIS_7", "REDIS_8", "VALKEY_9"}, except = "REDIS_6")
     void theOldSideDisconnectsClientsAndRefusesWritesAlsoAfterARestartAndAFailover(OldServer program) throws IOException {
         try (OldSide old = new OldSide(program, folder)) {
             TrialNode primary = old.start();
@@ -83,23 +81,27 @@ class TakeOverTest {
         try (OldSide old = new OldSide(OldServer.REDIS_6, folder)) {
             TrialNode server = old.start();
 
-            requireStoppedWriters(old, server, "its scripts can write");
+            try (Connection worker = Connection.open(server.address(), OldSide.TIMEOUT_MS)) {
+                worker.send("BRPOP", "other jobs", 0);
+                requireStoppedWriters(old, server, "its scripts can write");
+                requireClosed(worker);
+            }
 
             assertThatThrownBy(() -> server.ask("SET", "key", "late")).hasMessageStartingWith("NOREPLICAS");
             assertThat(server.ask("EVAL", SCRIPT, 1, "jobs")).as("the gap is real").isEqualTo("1");
         }
     }
 
-    @Test
-    void aServerWithoutConfigIsAGap() throws IOException {
-        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+    @EachOldServer
+    void aServerWithoutConfigIsAGap(OldServer program) throws IOException {
+        try (OldSide old = new OldSide(program, folder)) {
             requireStoppedWriters(old, old.start("--rename-command", "CONFIG", ""), "does not allow CONFIG");
         }
     }
 
-    @Test
-    void aReplicaThatTheNodesCannotUseIsAGap() throws IOException {
-        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+    @EachOldServer
+    void aReplicaThatTheNodesCannotUseIsAGap(OldServer program) throws IOException {
+        try (OldSide old = new OldSide(program, folder)) {
             TrialNode primary = old.start();
             TrialNode replica = old.startReplicaOf(primary);
             replica.ask("CONFIG", "SET", "requirepass", "another");
@@ -121,9 +123,9 @@ class TakeOverTest {
     }
 
     /** The name DEL leads to a command that only reads, so the server answers the probe in spite of the setting. */
-    @Test
-    void aRefusalThatCannotBeProvenIsUndone() throws IOException {
-        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+    @EachOldServer(except = "REDIS_6")
+    void aRefusalThatCannotBeProvenIsUndone(OldServer program) throws IOException {
+        try (OldSide old = new OldSide(program, folder)) {
             TrialNode primary = old.start("--rename-command", "DEL", "", "--rename-command", "EXISTS", "DEL");
             TrialNode replica = old.startReplicaOf(primary);
             old.follow(primary);
@@ -136,10 +138,18 @@ class TakeOverTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"CLUSTER FOLLOW STOP", "CLUSTER FOLLOW STOP DISCARD"})
-    void aStopUndoesATakeOverThatIsUnderWay(String stop) throws IOException {
-        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+    @EachOldServer(except = "REDIS_6")
+    void aStopUndoesATakeOverThatIsUnderWay(OldServer program) throws IOException {
+        stopDuringTakeOver(program, "CLUSTER FOLLOW STOP");
+    }
+
+    @EachOldServer(except = "REDIS_6")
+    void aStopThatDiscardsTheKeysUndoesItToo(OldServer program) throws IOException {
+        stopDuringTakeOver(program, "CLUSTER FOLLOW STOP DISCARD");
+    }
+
+    private void stopDuringTakeOver(OldServer program, String stop) throws IOException {
+        try (OldSide old = new OldSide(program, folder)) {
             TrialNode server = old.start();
             try (Line line = new Line(server.address()); Connection client = Connection.open(server.address(), OldSide.TIMEOUT_MS)) {
                 Run.expecting(0, "follow", line.address().toString(), old.node());
@@ -152,9 +162,9 @@ class TakeOverTest {
         }
     }
 
-    @Test
-    void theReplicasAcceptWritesAgainIfTheOldPrimaryDiesDuringTheTakeOver() throws IOException {
-        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+    @EachOldServer(except = "REDIS_6")
+    void theReplicasAcceptWritesAgainIfTheOldPrimaryDiesDuringTheTakeOver(OldServer program) throws IOException {
+        try (OldSide old = new OldSide(program, folder)) {
             TrialNode primary = old.start();
             TrialNode replica = old.startReplicaOf(primary);
             try (Line line = new Line(primary.address())) {
@@ -169,9 +179,9 @@ class TakeOverTest {
         }
     }
 
-    @Test
-    void aReplicaThatHasJustLeftIsAWarning() throws IOException {
-        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+    @EachOldServer(except = "REDIS_6")
+    void aReplicaThatHasJustLeftIsAWarning(OldServer program) throws IOException {
+        try (OldSide old = new OldSide(program, folder)) {
             TrialNode primary = old.start();
             TrialNode replica = old.startReplicaOf(primary);
             old.follow(primary);
@@ -182,9 +192,9 @@ class TakeOverTest {
         }
     }
 
-    @Test
-    void withoutTheReplyOfTheLeaderStoppedWritersProveNoRefusal() throws IOException {
-        try (OldSide old = new OldSide(OldServer.REDIS_7, folder); Line line = new Line(old.start().address())) {
+    @EachOldServer(except = "REDIS_6")
+    void withoutTheReplyOfTheLeaderStoppedWritersProveNoRefusal(OldServer program) throws IOException {
+        try (OldSide old = new OldSide(program, folder); Line line = new Line(old.start().address())) {
             Run.expecting(0, "follow", line.address().toString(), old.node());
             line.before(PROOF, unchecked(() -> old.askCluster("CLIENT", "KILL", "TYPE", "normal")));
 
@@ -195,10 +205,18 @@ class TakeOverTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"0", "10"})
-    void aCheckDoesNotLiftARefusalThatBeginsMeanwhile(String lagSeconds) throws IOException {
-        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+    @EachOldServer(except = "REDIS_6")
+    void aCheckDoesNotLiftARefusalThatBeginsMeanwhile(OldServer program) throws IOException {
+        refuseDuringCheck(program, "10");
+    }
+
+    @EachOldServer(except = "REDIS_6")
+    void aCheckDoesNotLiftItIfTheServerHadNoLimitForTheLag(OldServer program) throws IOException {
+        refuseDuringCheck(program, "0");
+    }
+
+    private void refuseDuringCheck(OldServer program, String lagSeconds) throws IOException {
+        try (OldSide old = new OldSide(program, folder)) {
             TrialNode server = old.start("--min-replicas-max-lag", lagSeconds);
             try (Line line = new Line(server.address())) {
                 line.before("\r\nSET\r\n",
@@ -241,8 +259,7 @@ class TakeOverTest {
         };
     }
 
-    @ParameterizedTest
-    @EnumSource(names = "VALKEY_9")
+    @EachOldServer(usually = "VALKEY_9")
     void aSlotThatMovesKeyByKeyDelaysTheTakeOver(OldServer program) throws IOException {
         try (OldSide old = new OldSide(program, folder)) {
             TrialNode from = old.start("--cluster-enabled", "yes");
@@ -267,18 +284,9 @@ class TakeOverTest {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"REDIS_6", "REDIS_7", "REDIS_8"})
-    @Tag("soak")
-    void aSlotThatMovesKeyByKeyAtRedisDelaysTheTakeOver(OldServer program) throws IOException {
-        aSlotThatMovesKeyByKeyDelaysTheTakeOver(program);
-    }
-
     /** The second server gets only slot 0. */
     private static void form(TrialNode first, TrialNode second) throws IOException {
-        try (Connection connection = Connection.open(first.address(), OldSide.TIMEOUT_MS)) {
-            connection.call(Stream.concat(Stream.of("CLUSTER", "ADDSLOTS"), IntStream.range(1, Slot.COUNT).boxed()).toArray());
-        }
+        first.addSlots(1, Slot.COUNT);
         second.ask("CLUSTER", "ADDSLOTS", 0);
         first.ask("CLUSTER", "MEET", Address.LOOPBACK, second.address().port());
         for (TrialNode each : List.of(first, second)) {

@@ -8,8 +8,11 @@ import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
+import io.granary.slots.Slot;
+import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.cluster.InfoText;
 import io.granary.tools.following.OldServer;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
@@ -120,6 +123,50 @@ class FollowCheckTest {
         }
     }
 
+    /** The server has no search, so another command has the name of the one that lists indexes. */
+    @EachOldServer
+    @Tag("system")
+    void whatLiesBesideTheKeysOfAnotherServerIsNamedByFollowAndImport(OldServer program, @TempDir Path folder) throws IOException {
+        TrialNode server = program.start(folder, "--rename-command", "TIME", "FT._LIST");
+        try {
+            server.ask("ACL", "SETUSER", "shop");
+            server.ask("SCRIPT", "LOAD", "return 1");
+            server.ask("ACL", "SETUSER", "mover", "on", ">pw", "+info", "+psync", "+replconf", "+ping", "+client", "+config");
+            String old = server.address().toString();
+
+            assertThat(Run.expecting(0, "follow", old, any, "--dry-run").err()).contains(
+                    "may lack these search indexes", "aliases, synonyms and dictionaries", "not copied: mover, shop.", "cached scripts");
+            assertThat(Run.expecting(0, "follow", "redis://mover:pw@" + old, any, "--dry-run").err()).contains("may not run FT._LIST");
+            assertThat(Run.expecting(0, "import", any, "--from", old, "--copy").err()).contains(
+                    "aliases of search indexes and dictionaries are not copied", "not copied: mover, shop.", "cached scripts");
+        } finally {
+            server.kill();
+        }
+    }
+
+    @Test
+    void aDryRunSaysWhatItHasCheckedAndWhetherTheDataFit() throws IOException {
+        try (EmbeddedCluster server = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
+                Connection client = Connection.open(Address.parse(server.node(0).address()), TIMEOUT_MS);
+                Connection node = Connection.open(Address.parse(any), TIMEOUT_MS)) {
+            String old = server.node(0).address();
+            client.call("SETRANGE", "large", 20 << 20, "end");
+            assertThat(Run.expecting(0, "follow", old, any, "--dry-run").out())
+                    .contains("Checked the old primaries " + old, "the types of 1 random key", "has no maxmemory", "Nothing was copied");
+            long used = InfoText.parse(node.text("INFO", "memory")).number("used_memory");
+            try {
+                // the node gets half of the keys
+                node.call("CONFIG", "SET", "maxmemory", used + (5 << 20));
+                assertThat(Run.expecting(0, "follow", old, any, "--dry-run").err()).contains("may be too small", "Raise maxmemory");
+                node.call("CONFIG", "SET", "maxmemory", used + (18 << 20));
+                assertThat(Run.expecting(0, "follow", old, any, "--dry-run").err()).doesNotContain("too small");
+                assertThat(Run.expecting(0, "follow", old, any, "--dry-run", "--standalone-server", "1").err()).contains("too small");
+            } finally {
+                node.call("CONFIG", "SET", "maxmemory", 0);
+            }
+        }
+    }
+
     /** Servers before Redis 7 may send the scripts themselves, which the cluster cannot repeat. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
@@ -139,10 +186,10 @@ class FollowCheckTest {
         }
     }
 
-    @Test
+    @EachOldServer
     @Tag("system")
-    void aServerThatAcceptsNoReplicasCanBeImported(@TempDir Path folder) throws IOException {
-        TrialNode server = OldServer.REDIS_7.start(folder, "--rename-command", "PSYNC", "", "--rename-command", "CONFIG", "");
+    void aServerThatAcceptsNoReplicasCanBeImported(OldServer program, @TempDir Path folder) throws IOException {
+        TrialNode server = program.start(folder, "--rename-command", "PSYNC", "", "--rename-command", "CONFIG", "");
         try {
             assertThat(Run.expecting(1, "follow", server.address().toString(), any).err())
                     .contains("accepts no replicas").contains("granary import").hasLineCount(1);
@@ -151,10 +198,11 @@ class FollowCheckTest {
         }
     }
 
-    @Test
+    /** Redis 6 does not tell the rights of a user. There, the copy names the missing right. */
+    @EachOldServer(except = "REDIS_6")
     @Tag("system")
-    void aUserWithoutTheRightToReplicateIsRefused(@TempDir Path folder) throws IOException {
-        TrialNode server = OldServer.REDIS_7.start(folder);
+    void aUserWithoutTheRightToReplicateIsRefused(OldServer program, @TempDir Path folder) throws IOException {
+        TrialNode server = program.start(folder);
         try {
             server.ask("ACL", "SETUSER", "reader", "on", ">pw", "~*", "+@all", "-psync");
             assertThat(Run.expecting(1, "follow", "redis://reader:pw@" + server.address(), any).err()).contains("no permissions", "psync");
@@ -164,42 +212,44 @@ class FollowCheckTest {
     }
 
     /** The rights that docs/operating/move-in.md names. */
-    @Test
+    @EachOldServer
     @Tag("system")
-    void theRightsOfAReplicaAndOfAnOperatorAreEnough(@TempDir Path folder) throws IOException {
-        TrialNode server = OldServer.REDIS_7.start(folder);
+    void theRightsOfAReplicaAndOfAnOperatorAreEnough(OldServer program, @TempDir Path folder) throws IOException {
+        TrialNode server = program.start(folder);
         try {
             server.ask("SET", "key", "value");
             server.ask("ACL", "SETUSER", "mover", "on", ">pw", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi",
                     "+exec", "+del", "+eval", "~granary:probe:*");
             assertThat(Run.expecting(0, "follow", "redis://mover:pw@" + server.address(), any, "--dry-run").err())
-                    .doesNotContain("--writers-stopped", "would fail", "cannot check");
+                    .contains("users are not copied, and cannot be compared")
+                    .doesNotContain("does not allow", "would fail", "cannot check");
         } finally {
             server.kill();
         }
     }
 
     /** The further rights for a cluster. */
-    @Test
+    @EachOldServer
     @Tag("system")
-    void aClusterAlsoNeedsTheRightToReadItsSlots(@TempDir Path folder) throws IOException {
-        TrialNode server = OldServer.REDIS_7.start(folder, "--cluster-enabled", "yes");
+    void aClusterAlsoNeedsTheRightToReadItsSlots(OldServer program, @TempDir Path folder) throws IOException {
+        TrialNode server = program.start(folder, "--cluster-enabled", "yes");
         try {
-            server.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+            server.addSlots(0, Slot.COUNT);
             await().until(() -> server.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
             server.ask("ACL", "SETUSER", "mover", "on", ">pw", "+psync", "+replconf", "+ping", "+info", "+client", "+config", "+multi",
-                    "+exec", "~*", "+cluster", "+exists", "+dump", "+pexpiretime", "+time", "+del", "+eval");
+                    "+exec", "~*", "+cluster", "+exists", "+dump", program == OldServer.REDIS_6 ? "+pttl" : "+pexpiretime", "+time",
+                    "+del", "+eval");
             assertThat(Run.expecting(0, "follow", "redis://mover:pw@" + server.address(), any, "--dry-run").err())
-                    .doesNotContain("--writers-stopped", "would fail", "cannot check");
+                    .doesNotContain("does not allow", "would fail", "cannot check");
         } finally {
             server.kill();
         }
     }
 
-    @Test
+    @EachOldServer
     @Tag("system")
-    void databasesThatTheClusterLacksNeedTheStandaloneServer(@TempDir Path folder) throws IOException {
-        TrialNode server = OldServer.REDIS_7.start(folder);
+    void databasesThatTheClusterLacksNeedTheStandaloneServer(OldServer program, @TempDir Path folder) throws IOException {
+        TrialNode server = program.start(folder);
         try (Connection connection = Connection.open(server.address(), TIMEOUT_MS)) {
             connection.call("SELECT", 3);
             connection.call("SET", "key", "value");
@@ -212,11 +262,11 @@ class FollowCheckTest {
         }
     }
 
-    @Test
+    @EachOldServer
     @Tag("system")
-    void aReplicaNamesItsPrimary(@TempDir Path folder) throws IOException {
+    void aReplicaNamesItsPrimary(OldServer program, @TempDir Path folder) throws IOException {
         int port = NodePorts.next();
-        TrialNode server = OldServer.REDIS_7.start(folder, "--replicaof", "127.0.0.1", Integer.toString(port));
+        TrialNode server = program.start(folder, "--replicaof", "127.0.0.1", Integer.toString(port));
         try {
             assertThat(Run.expecting(1, "follow", server.address().toString(), any).err()).contains("replica of 127.0.0.1:" + port);
         } finally {

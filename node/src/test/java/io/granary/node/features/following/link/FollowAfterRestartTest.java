@@ -7,6 +7,7 @@ import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.features.following.ReservedNames;
+import io.granary.slots.tier.EachOldServer;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.RedisServer;
 import io.granary.slots.transcript.SampleValues;
@@ -17,9 +18,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
@@ -38,9 +37,8 @@ class FollowAfterRestartTest {
     private EmbeddedCluster cluster;
     private String link;
 
-    @BeforeEach
-    void start() {
-        source = RedisServer.start("--repl-backlog-size", "16384", "--repl-diskless-sync-delay", "0");
+    private void start(FollowedProgram program) {
+        source = program.start("--repl-backlog-size", "16384", "--repl-diskless-sync-delay", "0");
         cluster = EmbeddedCluster.start(2, "--appendonly", "yes", "--cluster-node-timeout", "60000", "--enable-debug-command", "yes");
         SampleValues.fill(source.connection(), "before:");
     }
@@ -53,8 +51,9 @@ class FollowAfterRestartTest {
         }
     }
 
-    @Test
-    void theLogThatHasArrivedIsNotAskedForAgain() throws IOException {
+    @EachOldServer
+    void theLogThatHasArrivedIsNotAskedForAgain(FollowedProgram program) throws IOException {
+        start(program);
         follow();
         awaitReached();
         cluster.node(1).pause();
@@ -62,9 +61,10 @@ class FollowAfterRestartTest {
         requireOneCopy();
     }
 
-    @Test
+    @EachOldServer
     @Tag("soak")
-    void theSnapshotThatHasArrivedIsNotAskedForAgain() throws IOException {
+    void theSnapshotThatHasArrivedIsNotAskedForAgain(FollowedProgram program) throws IOException {
+        start(program);
         follow();
         cluster.node(1).pause();
         await().atMost(LONG).until(() -> fact("slave0").contains("state=online"));
@@ -73,10 +73,11 @@ class FollowAfterRestartTest {
     }
 
     /** An earlier runner may have sent changes that the new primary of the source does not have. */
-    @Test
+    @EachOldServer
     @Tag("soak")
-    void aRunnerWithoutTheFilesBeginsAgainIfTheSourceHasFailedOverMeanwhile() throws IOException {
-        RedisServer replica = RedisServer.start("--replicaof", "127.0.0.1 " + source.port(), "--repl-diskless-sync-delay", "0");
+    void aRunnerWithoutTheFilesBeginsAgainIfTheSourceHasFailedOverMeanwhile(FollowedProgram program) throws IOException {
+        start(program);
+        RedisServer replica = program.start("--replicaof", "127.0.0.1 " + source.port(), "--repl-diskless-sync-delay", "0");
         try (RedisServer _ = source) {
             follow();
             awaitReached();

@@ -11,6 +11,7 @@ import io.granary.node.features.following.SlotMoves;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
+import io.granary.slots.tier.EachOldServer;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.NewerServer;
 import io.granary.slots.transcript.RedisServer;
@@ -114,8 +115,13 @@ class FollowClusterTest {
 
     @Test
     void aPrimaryLosesAllSlotsAndGetsSomeBack() throws IOException {
-        try (EmbeddedCluster source = EmbeddedCluster.start(2, "--enable-debug-command", "yes", "--cluster-allow-replica-migration", "no");
-                EmbeddedCluster target = EmbeddedCluster.start(1, SHARED)) {
+        try (EmbeddedCluster source = EmbeddedCluster.start(2, "--enable-debug-command", "yes", "--cluster-allow-replica-migration", "no",
+                        "--cluster-databases", "2");
+                EmbeddedCluster target = EmbeddedCluster.start(1, "--enable-debug-command", "yes", "--cluster-databases", "2");
+                Connection first = Connection.to(source.node(0).port()); Connection node = Connection.to(target.node(0).port())) {
+            String key = "{" + new SlotTags().of(7) + "}second";
+            first.ask("SELECT", "1");
+            first.ask("SET", key, "value");
             write(source, "before");
             follow(source.node(0).port(), target);
             awaitEqual(source, target);
@@ -125,7 +131,10 @@ class FollowClusterTest {
                 move(source, 1, 0);
                 await().atMost(LONG).until(() -> links(target).size() == 2);
             }
+
             awaitEqual(source, target);
+            node.ask("SELECT", "1");
+            await().atMost(LONG).until(() -> node.ask("GET", key).equals(Frame.Bulk.of("value")));
         }
     }
 
@@ -239,10 +248,10 @@ class FollowClusterTest {
     }
 
     /** The process that writes the snapshot stands still meanwhile. Each new reading of the snapshot would connect to the owner again. */
-    @Test
+    @EachOldServer
     @Tag("soak")
-    void slotsThatMoveDuringTheFirstCopyDoNotRepeatIt() throws IOException, InterruptedException {
-        try (RedisServer one = RedisServer.start(CLUSTERED); RedisServer other = RedisServer.start(CLUSTERED);
+    void slotsThatMoveDuringTheFirstCopyDoNotRepeatIt(FollowedProgram program) throws IOException, InterruptedException {
+        try (RedisServer one = program.start(CLUSTERED); RedisServer other = program.start(CLUSTERED);
                 EmbeddedCluster target = EmbeddedCluster.start(1, SHARED); Connection node = Connection.to(target.node(0).port())) {
             List<RedisServer> source = form(one, other);
             write(source, "before");
@@ -265,6 +274,35 @@ class FollowClusterTest {
 
             assertThat(Long.parseLong(fact(node, "total_connections_received")) - before).isLessThan(keys.size() / 10);
             awaitEqual(source, target);
+        }
+    }
+
+    /** The slot is larger than the part of the heap that a reply of the source may take. */
+    @EachOldServer
+    @Tag("soak")
+    void aLargeSlotThatMovesIsCopiedAlone(FollowedProgram program) throws IOException {
+        long megabytes = (Runtime.getRuntime().maxMemory() >> 20) / 8 + 10;
+        try (RedisServer one = program.start(CLUSTERED); RedisServer other = program.start(CLUSTERED);
+                EmbeddedCluster target = EmbeddedCluster.start(1, SHARED); Connection node = Connection.to(target.node(0).port())) {
+            List<RedisServer> source = form(one, other);
+            write(source, "before");
+            follow(one.port(), target);
+            awaitEqual(source, target);
+            for (RedisServer each : source) {
+                each.ask("CONFIG", "SET", "rdbcompression", "no", "client-output-buffer-limit", "replica 0 0 0");
+            }
+            for (int i = 0; i < KEYS; i++) {
+                one.ask("SETRANGE", "{b}" + i, Long.toString((megabytes << 20) / KEYS), "end" + i);
+            }
+            one.ask("PEXPIREAT", "{b}0", "32503680000000");
+
+            moveSlotOf("{b}", one, other);
+            assertThat(other.ask("APPEND", "{b}1", "later").isError()).isFalse();
+            other.ask("SET", "{b}last", "value");
+
+            await().atMost(LONG).until(() -> node.ask("EXISTS", "{b}last").text().equals("1"));
+            awaitEqual(source, target);
+            assertThat(fact(other.connection(), "sync_full")).isEqualTo("1");
         }
     }
 

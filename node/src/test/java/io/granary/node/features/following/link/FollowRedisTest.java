@@ -10,6 +10,7 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
+import io.granary.slots.tier.EachOldServer;
 import io.granary.slots.transcript.CommandLine;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.RandomWrites;
@@ -34,9 +35,9 @@ class FollowRedisTest {
     private static final int CHANGES = 3000;
     private static final List<String> DATABASES = List.of("0", "3", "15");
 
-    @Test
-    void theClusterGetsAllValuesAndLaterChanges() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(3)) {
+    @EachOldServer
+    void theClusterGetsAllValuesAndLaterChanges(FollowedProgram program) throws IOException {
+        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(3)) {
             SampleValues.fill(source.connection(), "before:");
             follow(cluster, source);
             SampleValues.fill(source.connection(), "behind:");
@@ -55,14 +56,14 @@ class FollowRedisTest {
     }
 
     /** Commands whose keys lie in several slots, transactions, and what depends on time or chance. */
-    @Test
+    @EachOldServer
     @Tag("seeded")
-    void randomChangesGiveTheSameValues() throws IOException {
+    void randomChangesGiveTheSameValues(FollowedProgram program) throws IOException {
         long seed = Long.getLong("granary.seed", 1);
         System.out.println("seed " + seed);
         List<List<byte[]>> requests = new RandomWrites(seed, true, null).next(CHANGES).stream()
                 .filter(line -> !line.startsWith("SWAPDB") && !line.startsWith("FLUSHALL")).map(CommandLine::split).toList();
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0");
+        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0");
                 EmbeddedCluster cluster = start(3, "--cluster-databases", "16")) {
             SampleValues.fill(source.connection(), "before:");
             follow(cluster, source);
@@ -78,9 +79,9 @@ class FollowRedisTest {
     }
 
     /** The names of the other keys are in the elements. */
-    @Test
-    void aListIsSortedByOtherKeys() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(2)) {
+    @EachOldServer
+    void aListIsSortedByOtherKeys(FollowedProgram program) throws IOException {
+        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(2)) {
             follow(cluster, source);
             awaitReached(source, cluster);
             for (int i = 0; i < 500; i++) {
@@ -98,9 +99,9 @@ class FollowRedisTest {
     }
 
     /** Renamed commands put the requests of modules into the log. The cluster has FT.ALTER, but not the index. */
-    @Test
-    void definitionsOfIndexesArePassedOverAndAnUnknownCommandNamesTheWayOut() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0", "--rename-command", "SADD", "FT._CREATEIFNX",
+    @EachOldServer
+    void definitionsOfIndexesArePassedOverAndAnUnknownCommandNamesTheWayOut(FollowedProgram program) throws IOException {
+        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0", "--rename-command", "SADD", "FT._CREATEIFNX",
                 "--rename-command", "PFADD", "TS.ADD", "--rename-command", "LPUSH", "FT.ALTER"); EmbeddedCluster cluster = start(2)) {
             follow(cluster, source);
             awaitReached(source, cluster);
@@ -119,10 +120,10 @@ class FollowRedisTest {
         }
     }
 
-    @Test
+    @EachOldServer
     @Tag("soak")
-    void databasesThatWereSwappedAreCopiedAgain() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0");
+    void databasesThatWereSwappedAreCopiedAgain(FollowedProgram program) throws IOException {
+        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0");
                 EmbeddedCluster cluster = start(2, "--cluster-databases", "2")) {
             source.ask("SET", "key", "first");
             follow(cluster, source);
@@ -138,9 +139,9 @@ class FollowRedisTest {
     }
 
     /** The script changes the type of a key without telling replicas. */
-    @Test
-    void aChangeThatTheClusterCannotRepeatBeginsANewCopy() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(2)) {
+    @EachOldServer
+    void aChangeThatTheClusterCannotRepeatBeginsANewCopy(FollowedProgram program) throws IOException {
+        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(2)) {
             source.ask("SET", "key", "text");
             follow(cluster, source);
             awaitReached(source, cluster);
@@ -166,9 +167,9 @@ class FollowRedisTest {
         }
     }
 
-    @Test
-    void theClusterKeepsItsKeysWhileTheSourceIsDown() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(2)) {
+    @EachOldServer
+    void theClusterKeepsItsKeysWhileTheSourceIsDown(FollowedProgram program) throws IOException {
+        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(2)) {
             SampleValues.fill(source.connection(), "before:");
             follow(cluster, source);
             awaitReached(source, cluster);
@@ -180,9 +181,9 @@ class FollowRedisTest {
     }
 
     /** Its connection stays open, as that to a machine without power. No later change comes for its slots. */
-    @Test
-    void theRunnerLeavesASilentOwnerThatWasReplaced() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0");
+    @EachOldServer
+    void theRunnerLeavesASilentOwnerThatWasReplaced(FollowedProgram program) throws IOException {
+        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0");
                 EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             follow(cluster, source);
             source.ask("SET", "key", "first");
@@ -203,10 +204,32 @@ class FollowRedisTest {
         }
     }
 
-    /** Otherwise, Sentinel could make a node of the cluster the next primary of the source. */
+    /** The cluster does not regard the owner as failed, and the runner waits for it in the first stage of the copy. */
     @Test
-    void theSourceDoesNotShowTheAddressOfTheRunner() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(1)) {
+    @Tag("soak")
+    void aCopyThatWaitsForASilentOwnerSaysSo() throws IOException {
+        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "2");
+                EmbeddedCluster cluster = start(2, "--cluster-node-timeout", "60000");
+                Connection runner = Connection.to(cluster.node(0).port())) {
+            source.ask("MSET", "a", "1", "b", "2");
+            follow(cluster, source);
+            cluster.node(1).pause();
+            try {
+                await().untilAsserted(() -> assertThat(runner.ask("INFO").text())
+                        .contains("following_up:0", "following_problem:the owners of the slots confirm no changes"));
+            } finally {
+                cluster.node(1).resume();
+            }
+            awaitReached(source, cluster);
+            awaitEqual(source, cluster);
+            assertThat(runner.ask("INFO").text()).contains("following_up:1");
+        }
+    }
+
+    /** Otherwise, Sentinel could make a node of the cluster the next primary of the source. */
+    @EachOldServer
+    void theSourceDoesNotShowTheAddressOfTheRunner(FollowedProgram program) throws IOException {
+        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(1)) {
             follow(cluster, source);
             awaitReached(source, cluster);
             assertThat(source.ask("INFO", "replication").text()).contains("slave0:ip=127.0.0.1,port=0,");
@@ -224,10 +247,10 @@ class FollowRedisTest {
     }
 
     /** Each database of the source is one of the standalone server. */
-    @Test
-    void aStandaloneServerGetsAllDatabases() throws IOException {
+    @EachOldServer
+    void aStandaloneServerGetsAllDatabases(FollowedProgram program) throws IOException {
         int port = NodePorts.next();
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0");
+        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0");
                 EmbeddedCluster cluster = start(1, "--standalone-port", Integer.toString(port))) {
             fill(source, "before:");
             follow(cluster, source, "STANDALONE", "1");

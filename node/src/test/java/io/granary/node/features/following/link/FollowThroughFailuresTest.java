@@ -10,6 +10,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.features.following.SlotMoves;
 import io.granary.resp.Frame;
+import io.granary.slots.tier.EachOldServer;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.RedisServer;
 import io.granary.slots.transcript.SampleValues;
@@ -19,7 +20,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Every change of the source arrives once and in order, whatever fails meanwhile. */
@@ -67,10 +67,10 @@ class FollowThroughFailuresTest {
         }
     }
 
-    @Test
-    void eachChangeArrivesOnce() throws IOException {
-        try (RedisServer source = RedisServer.start();
-                RedisServer replica = RedisServer.start("--replicaof", "127.0.0.1 " + source.port());
+    @EachOldServer
+    void eachChangeArrivesOnce(FollowedProgram program) throws IOException {
+        try (RedisServer source = program.start();
+                RedisServer replica = program.start("--replicaof", "127.0.0.1 " + source.port());
                 EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-shared", "users functions settings",
                         "--enable-debug-command", "yes")) {
             try (Connection node = Connection.to(cluster.node(1).port())) {

@@ -7,12 +7,12 @@ import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.slots.SlotTags;
+import io.granary.slots.tier.EachOldServer;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.RedisServer;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Another node becomes the runner at the end of a take-over. */
@@ -24,9 +24,9 @@ class NextRunnerTest {
     private static final String REPLICAS = "min-replicas-to-write";
     private static final String KEY = "{" + new SlotTags().of(Target.CLUSTER_HOME) + "}new";
 
-    @Test
-    void itUndoesOrKeepsWhatTheLastOneHasBegun() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0");
+    @EachOldServer
+    void itUndoesOrKeepsWhatTheLastOneHasBegun(FollowedProgram program) throws IOException {
+        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0");
                 EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             source.ask("SET", "before", "value");
             EmbeddedNode first = runner(cluster);

@@ -7,6 +7,7 @@ import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.features.following.ReservedNames;
+import io.granary.slots.tier.EachOldServer;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.RedisServer;
 import io.granary.slots.transcript.SampleValues;
@@ -16,7 +17,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** An owner of slots comes back with older data while no node follows the source. The next runner notices it. */
@@ -28,9 +28,9 @@ class OlderDataTest {
     private static final int KEYS = 100;
     private static final String LINK = new String(ReservedNames.link(Target.CLUSTER_HOME), StandardCharsets.US_ASCII);
 
-    @Test
-    void theLostChangesAreCopiedAgain() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster target = EmbeddedCluster.start(
+    @EachOldServer
+    void theLostChangesAreCopiedAgain(FollowedProgram program) throws IOException {
+        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster target = EmbeddedCluster.start(
                 2, "--enable-debug-command", "yes", "--appendonly", "yes")) {
             EmbeddedNode runner = target.node(0);
             EmbeddedNode owner = target.node(1);
