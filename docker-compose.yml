@@ -30,7 +30,7 @@ x-node: &node
     args:
       BASE_IMAGE: ${BASE_IMAGE:-debian:bookworm-slim}
   # A quarter of it is Java's heap at most; the data, which lie outside of the heap, get less than half.
-  mem_limit: 512m
+  mem_limit: 640m
   restart: unless-stopped
   # Time to hand over to a replica and to save the data.
   stop_grace_period: 30s
