@@ -18,12 +18,12 @@ import java.util.concurrent.Executors;
 
 /**
  * The kubelets of all machines. They start each pod that the scheduler has placed, report its readiness, and end it when it is deleted.
- * They probe more often than the manifest asks for, so the next step of an update follows as early as it ever can.
+ * They probe more often than the manifest asks for, so the next step of an update follows earlier than with a real kubelet.
  */
 final class SimulatedKubelet implements AutoCloseable {
 
     private static final String PODS = ControlPlane.NAMESPACE + "/pods";
-    private static final int POLL_MS = 200;
+    private static final int POLL_MS = 500;
 
     private final SimulatedPod.Surroundings surroundings;
     private final ControlPlane api;
