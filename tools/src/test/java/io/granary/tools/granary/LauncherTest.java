@@ -131,7 +131,9 @@ class LauncherTest {
             assertThat(json("up", "--nodes", "2", "--replicas", "1", "--port", Integer.toString(primary)).path("ok").asBoolean()).isTrue();
             // the replica waits for its copy, and the command waits for the replica
             ask(primary, "CONFIG", "SET", "repl-diskless-sync-delay", 600);
+            Path configuration = Path.of(InfoText.parse(ask(primary + 1, "INFO", "server")).text("config_file"));
             kill(primary + 1);
+            Files.deleteIfExists(configuration.resolveSibling("dump.rdb"));
             FutureTask<JsonNode> up = new FutureTask<>(() -> json("up"));
             Thread.startVirtualThread(up);
             await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> ask(primary, "INFO", "replication").contains("state=wait_bgsave"));
