@@ -124,7 +124,7 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("system")
+    @Tag("soak")
     void aStartedReplicaGoesOnIfItsPrimaryDiesMeanwhile() throws IOException {
         int primary = NodePorts.next(2);
         try {
