@@ -36,6 +36,8 @@ public final class FrameDecoder {
 
     private static final int DEFAULT_MAX_BYTES = 1 << 30;
     private static final int DEFAULT_MAX_DEPTH = 64;
+    private static final int INITIAL_BYTES = 1024;
+    private static final int KEPT_BYTES_MAX = 1 << 18;
     /** The length of the shortest frame, {@code _\r\n}. */
     private static final int LEAST_FRAME_BYTES = 3;
     private static final int LINE_END_BYTES = 2;
@@ -48,7 +50,7 @@ public final class FrameDecoder {
     private final int maxDepth;
     private final Deque<Open> open = new ArrayDeque<>();
 
-    private byte[] bytes = new byte[1024];
+    private byte[] bytes = new byte[INITIAL_BYTES];
     private int read;
     private int written;
     /** The position up to which the incomplete line was searched for its end. */
@@ -135,8 +137,19 @@ public final class FrameDecoder {
             }
             if (open.isEmpty()) {
                 frameBytes = 0;
+                shrink();
                 return frame;
             }
+        }
+    }
+
+    /** An idle connection must not keep the heap of its longest string. */
+    private void shrink() {
+        if (read == written && bytes.length > KEPT_BYTES_MAX) {
+            bytes = new byte[INITIAL_BYTES];
+            read = 0;
+            written = 0;
+            searched = 0;
         }
     }
 

@@ -9,6 +9,8 @@ import io.granary.modules.search.query.ParsedQuery;
 import io.granary.modules.search.rows.AggregateReply;
 import io.granary.modules.search.rows.Aggregation;
 import io.granary.modules.search.rows.Cursor;
+import io.granary.modules.search.rows.LateFields;
+import io.granary.modules.search.rows.Step;
 import io.granary.modules.search.schema.Words;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
@@ -85,7 +87,8 @@ public final class AggregateCommands {
         if (progress instanceof Finding) {
             documents.resume();
         }
-        Aggregation aggregation = new Aggregation(options.steps, documents, new AggregateReply(), call.keyspace().heapShare(), call.random());
+        List<Step> steps = Paging.isDeep(options.steps) ? LateFields.of(options.steps).steps() : options.steps;
+        Aggregation aggregation = new Aggregation(steps, documents, new AggregateReply(), call.keyspace().heapShare(), call.random());
         long deadlineMs = options.timeoutMs == 0 ? Long.MAX_VALUE : call.nowMs() + options.timeoutMs;
         return options.withCursor
                 ? AggregateRequest.first(index, new Cursor(aggregation, options.partRows, options.idleMaxMs), deadlineMs)

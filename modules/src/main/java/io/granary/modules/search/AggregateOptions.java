@@ -18,6 +18,10 @@ final class AggregateOptions {
     final SearchOptions query = new SearchOptions();
     boolean addsScores;
     boolean withCursor;
+
+    /** See {@link Paging#KEYS_ONLY}. */
+    boolean keysOnly;
+
     int partRows = PART_ROWS_DEFAULT;
     int idleMaxMs = IDLE_MAX_MS;
     /** 0 for no limit. */
@@ -52,6 +56,8 @@ final class AggregateOptions {
             query.verbatim = true;
         } else if (words.take("ADDSCORES")) {
             addsScores = true;
+        } else if (words.take(Paging.KEYS_ONLY)) {
+            keysOnly = true;
         } else if (words.take("TIMEOUT")) {
             timeoutMs = words.number("TIMEOUT", 0, Integer.MAX_VALUE);
         } else if (words.take("WITHCURSOR")) {

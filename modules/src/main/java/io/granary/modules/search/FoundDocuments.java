@@ -81,6 +81,11 @@ final class FoundDocuments implements Documents {
     }
 
     @Override
+    public boolean exists(int document) {
+        return fields.exists(document);
+    }
+
+    @Override
     public boolean areHashes() {
         return !index.definition().json();
     }

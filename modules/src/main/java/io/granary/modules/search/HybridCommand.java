@@ -7,6 +7,7 @@ import io.granary.modules.search.expression.Value;
 import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Matches;
 import io.granary.modules.search.rows.Aggregation;
+import io.granary.modules.search.rows.LateFields;
 import io.granary.modules.search.rows.NeededFields;
 import io.granary.modules.search.rows.ReplyForm;
 import io.granary.modules.search.schema.Words;
@@ -89,12 +90,13 @@ public final class HybridCommand {
             Matches merged = HybridMerge.of(options, index.definition(), byText, byVector);
             FoundDocuments documents = documents(call, searches, merged);
             documents.refresh(call.nowMs());
-            NeededFields needed = NeededFields.of(options.steps(), documents);
+            NeededFields needed = NeededFields.of(options.keysOnly ? LateFields.of(options.steps()).early() : options.steps(), documents);
             ReplyWriter reply = call.reply();
             long mark = reply.buffer().mark();
             PartialAggregation.head(reply, documents.computed(), needed, PartialSearch.NO_NEAREST);
             DocumentSet found = merged.documents();
             for (int document = found.next(0); document != DocumentSet.END; document = found.next(document + 1)) {
+                NodeSearch.requireShortReply(call);
                 reply.array(MergedHybrid.PARTS + needed.sortKeys().size() + needed.fields().size() + (needed.all() ? 1 : 0));
                 SearchText.reply(reply, index.key(document));
                 reply.integer(document);

@@ -35,6 +35,9 @@ final class HybridOptions {
 
     private final List<Step> steps = new ArrayList<>();
 
+    /** See {@link Paging#KEYS_ONLY}. */
+    boolean keysOnly;
+
     /** Parses what follows the name of the index. */
     static HybridOptions parse(Words words) {
         HybridOptions options = new HybridOptions();
@@ -52,6 +55,8 @@ final class HybridOptions {
             Step step = StepParser.take(words);
             if (step != null) {
                 options.steps.add(step);
+            } else if (words.take(Paging.KEYS_ONLY)) {
+                options.keysOnly = true;
             } else if (!options.take(words) && !options.query.takeOfQuery(words)) {
                 throw new CommandException("Unknown argument `" + words.peek() + "`");
             }

@@ -10,6 +10,7 @@ import io.granary.modules.search.index.Index;
 import io.granary.modules.search.index.Indexes;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Words;
+import io.granary.modules.search.storage.DocumentSet;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
@@ -25,6 +26,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 
 /** The commands that create, change and drop indexes. The name of an index counts as a key: it tells in which slot the index lies. */
@@ -210,6 +212,16 @@ public final class IndexCommands {
 
     private static void tagValues(SlotCall call) {
         Index index = SearchAccess.upToDate(call, 1, UNKNOWN_TO_DROP);
-        replySet(call.reply(), index.tagValues(SearchText.of(call.request(), 2), index.alive()));
+        tagValues(call, index, index.alive());
+    }
+
+    /** Writes the tags one by one, because each document may have its own. */
+    static void tagValues(SlotCall call, Index index, DocumentSet within) {
+        long mark = call.reply().buffer().mark();
+        long count = 0;
+        for (Iterator<String> tags = index.tagValues(SearchText.of(call.request(), 2), within).iterator(); tags.hasNext(); count++) {
+            SearchText.reply(call.reply(), tags.next());
+        }
+        call.reply().setBefore(mark, count);
     }
 }

@@ -21,7 +21,6 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
-import io.granary.slots.keyspace.HeapShare;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -41,7 +40,6 @@ public final class MergedAggregations implements AutoCloseable {
     private static final CommandException NOT_FOUND = new CommandException("Cursor not found");
     private static final CommandException DOES_NOT_EXIST = new CommandException("Cursor does not exist");
 
-    private final HeapShare share;
     private final LongSupplier firstNumber;
     /** By the name of the index. */
     private final Map<String, Cursors> cursors = new HashMap<>();
@@ -49,11 +47,9 @@ public final class MergedAggregations implements AutoCloseable {
     /**
      * Creates the cursors of a node.
      *
-     * @param share the heap for rows
      * @param firstNumber is added to the identifier of each cursor, so that the nodes have different ones
      */
-    public MergedAggregations(HeapShare share, LongSupplier firstNumber) {
-        this.share = share;
+    public MergedAggregations(LongSupplier firstNumber) {
         this.firstNumber = firstNumber;
     }
 
@@ -69,24 +65,33 @@ public final class MergedAggregations implements AutoCloseable {
      * Writes the reply, or its first part.
      *
      * @param request that of the client
-     * @param parts what the nodes have sent
      */
-    public void begin(Request request, Definition definition, List<Frame> parts, ReplyWriter reply, RandomGenerator random, long nowMs) {
+    public void begin(
+            Request request, Definition definition, AllShards shards, ReplyWriter reply, RandomGenerator random, LongSupplier unixMs) {
         AggregateOptions options = AggregateOptions.parse(Words.of(request, 3));
-        List<Part> read = parts.stream().map(Part::of).toList();
-        boolean byDistance = read.stream().anyMatch(part -> part.nearest != PartialSearch.NO_NEAREST);
-        DividedSteps steps = DividedSteps.of(options.steps, byDistance);
-        Aggregation aggregation = new Aggregation(
-                steps.merged(), documents(read, definition, steps.grouped()), new AggregateReply(), share, random);
+        if (options.withCursor) {
+            long nowMs = unixMs.getAsLong();
+            synchronized (this) {
+                cursors.values().removeIf(each -> each.areClosed(nowMs));
+                cursors(definition.name()).requireRoom(nowMs);
+            }
+        }
+        Paging.write(reply, definition.name(), options.steps, shards, random, (parts, start) -> {
+            List<Part> read = parts.stream().map(Part::of).toList();
+            DividedSteps steps = DividedSteps.of(options.steps, read.stream().anyMatch(part -> part.nearest != PartialSearch.NO_NEAREST));
+            Aggregation aggregation = start.of(steps.merged(), documents(read, definition, steps.grouped()), new AggregateReply());
+            begin(aggregation, options, definition, reply, random, unixMs.getAsLong());
+        });
+    }
+
+    private void begin(
+            Aggregation aggregation, AggregateOptions options, Definition definition, ReplyWriter reply, RandomGenerator random,
+            long nowMs) {
         if (!options.withCursor) {
             try (aggregation) {
                 write(aggregation, Long.MAX_VALUE, reply, random, nowMs);
             }
             return;
-        }
-        synchronized (this) {
-            cursors.values().removeIf(each -> each.areClosed(nowMs));
-            cursors(definition.name()).requireRoom(nowMs);
         }
         Open open = new Open(definition.name(), new Cursor(aggregation, options.partRows, options.idleMaxMs));
         writePart(open, 0, options.partRows, reply, random, nowMs);
@@ -214,7 +219,7 @@ public final class MergedAggregations implements AutoCloseable {
         }
     }
 
-    private static Documents documents(List<Part> parts, Definition definition, boolean grouped) {
+    private static MergedDocuments documents(List<Part> parts, Definition definition, boolean grouped) {
         // a node without documents may not know the names of distances
         Part most = parts.stream().max(Comparator.comparingInt(part -> part.rows.size())).orElseThrow();
         List<Placed> rows = new ArrayList<>();

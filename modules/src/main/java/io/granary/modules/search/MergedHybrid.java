@@ -14,13 +14,13 @@ import io.granary.modules.search.storage.Scores;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
-import io.granary.slots.keyspace.HeapShare;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +62,17 @@ public final class MergedHybrid {
         }
     }
 
-    public void write(ReplyWriter reply, List<Frame> parts, HeapShare share, RandomGenerator random, long begunMs, long nowMs) {
+    /** @param unixMs the clock */
+    public void write(ReplyWriter reply, AllShards shards, RandomGenerator random, LongSupplier unixMs) {
+        long begunMs = unixMs.getAsLong();
+        Paging.write(reply, definition.name(), options.steps(), shards, random, (parts, start) -> {
+            try (Aggregation aggregation = merge(parts, start, begunMs)) {
+                MergedAggregations.write(aggregation, Long.MAX_VALUE, reply, random, unixMs.getAsLong());
+            }
+        });
+    }
+
+    private Aggregation merge(List<Frame> parts, Paging.Start start, long begunMs) {
         List<Frame> first = parts.getFirst().items();
         NeededFields needed = MergedAggregations.needed(first);
         List<Found> found = new ArrayList<>();
@@ -78,10 +88,7 @@ public final class MergedHybrid {
         Matches merged = HybridMerge.of(
                 options, definition, best(found.stream().map(Found::text).toList(), options.fusion.window()),
                 best(found.stream().map(Found::vector).toList(), Math.min(nearest, options.fusion.window())));
-        HybridReply form = new HybridReply(merged.documents().count(), begunMs);
-        try (Aggregation aggregation = new Aggregation(options.steps(), documents(found, merged, needed), form, share, random)) {
-            MergedAggregations.write(aggregation, Long.MAX_VALUE, reply, random, nowMs);
-        }
+        return start.of(options.steps(), documents(found, merged, needed), new HybridReply(merged.documents().count(), begunMs));
     }
 
     /** The first documents in an order. A document without a value is not among them. */
@@ -90,7 +97,7 @@ public final class MergedHybrid {
                 .sorted(Ranking.order(false)).limit(most).toList();
     }
 
-    private Documents documents(List<Found> found, Matches merged, NeededFields needed) {
+    private MergedDocuments documents(List<Found> found, Matches merged, NeededFields needed) {
         List<Merged> rows = IntStream.range(0, found.size()).filter(merged.documents()::contains).boxed()
                 .sorted(Comparator.comparingDouble(merged::order))
                 .map(each -> new Merged(values(found.get(each), each, merged, needed), found.get(each).all)).toList();

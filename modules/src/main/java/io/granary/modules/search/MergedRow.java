@@ -28,6 +28,11 @@ record MergedRow(String key, Ranked ranked, double order, double score, @Nullabl
                 number(parts.get(4)), ValueFrames.read(parts.get(5)), fields.items());
     }
 
+    /** This row with the fields that a node has sent later. */
+    MergedRow withFieldsOf(Frame later) {
+        return new MergedRow(key, ranked, order, score, payload, of(later).fields);
+    }
+
     private static double number(Frame frame) {
         if (ValueFrames.read(frame) instanceof Value.Number(double number)) {
             return number;

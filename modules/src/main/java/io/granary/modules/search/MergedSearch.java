@@ -1,23 +1,34 @@
 package io.granary.modules.search;
 
 import io.granary.modules.search.expression.Value;
+import io.granary.modules.search.rows.RowMemory;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Words;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
+import io.granary.slots.command.CommandException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The reply of an FT.SEARCH over several nodes. Each node has sent its best rows, so the best ones of all are among them. With KNN, only the
- * nearest of all documents count, whatever the order of the reply is.
+ * nearest of all documents count, whatever the order of the reply is. The two rounds of a deep page ({@link Paging}) are the client's
+ * request with NOCONTENT and with INKEYS, which version 0.1.0 also knows.
  */
 public final class MergedSearch {
+
+    private static final int REPLY_MEGABYTES_MAX = 256;
+
+    /** A shard is first asked for its share of the rows, a quarter more, and these. */
+    private static final int SPARE_ROWS = 100;
 
     private final SearchOptions options;
     private final Definition definition;
@@ -44,10 +55,63 @@ public final class MergedSearch {
         return ScoredQuery.of(request).isNeeded();
     }
 
-    public void write(ReplyWriter reply, List<Frame> parts) {
+    public void write(ReplyWriter reply, AllShards shards) {
+        Paging.write(reply, Paging.isDeep(options.offset, options.rows), () -> inOneRound(reply, shards), () -> inTwoRounds(reply, shards));
+    }
+
+    private void inOneRound(ReplyWriter reply, AllShards shards) {
+        try (RowMemory memory = new RowMemory(shards.share())) {
+            Page page = merge(shards.search(List.of(), memory));
+            new Reply(reply).write(page.rows.iterator(), page.total);
+        }
+    }
+
+    private void inTwoRounds(ReplyWriter reply, AllShards shards) {
+        try (RowMemory memory = new RowMemory(shards.share())) {
+            Page page = choose(shards, memory);
+            new Reply(reply).write(options.noContent ? page.rows.iterator() : withFields(page.rows, shards), page.total);
+        }
+    }
+
+    /** Chooses the rows of the page, without their fields. Keys spread evenly, so each shard mostly has to send only its share of them. */
+    private Page choose(AllShards shards, RowMemory memory) {
+        long end = (long) options.offset + options.rows;
+        long likely = end / shards.count() * 5 / 4 + SPARE_ROWS;
+        if (likely < Math.min(end, SearchOptions.ROWS_MAX)) {
+            Page page = merge(shards.search(List.of("NOCONTENT", "LIMIT", "0", Long.toString(likely)), memory));
+            if (page.isCertain) {
+                return page;
+            }
+            memory.give(memory.used());
+        }
+        return merge(shards.search(List.of("NOCONTENT"), memory));
+    }
+
+    private static Iterator<MergedRow> withFields(List<MergedRow> rows, AllShards shards) {
+        PageReader reader = new PageReader(rows.stream().map(MergedRow::key).toList(), shards.share(), (keys, memory) -> {
+            String count = Integer.toString(keys.size());
+            return shards.search(Stream.concat(Stream.of("LIMIT", "0", count, "INKEYS", count), keys.stream()).toList(), memory);
+        });
+        return IntStream.range(0, rows.size()).boxed().<MergedRow>mapMulti((position, present) -> {
+            Frame later = reader.take(position);
+            if (later != null) {
+                present.accept(rows.get(position).withFieldsOf(later));
+            }
+        }).iterator();
+    }
+
+    /**
+     * @param total the number of all documents that match
+     * @param isCertain whether the rows that the shards have not sent all come after the page
+     */
+    private record Page(List<MergedRow> rows, long total, boolean isCertain) {}
+
+    private Page merge(List<Frame> parts) {
         long total = 0;
         long nearest = PartialSearch.NO_NEAREST;
         List<MergedRow> rows = new ArrayList<>();
+        // of each shard that has more rows
+        List<MergedRow> lastSent = new ArrayList<>();
         for (Frame part : parts) {
             if (!(part instanceof Frame.Array(var items)) || items.size() < 2 || !(items.get(0) instanceof Frame.IntegerFrame count)
                     || !(items.get(1) instanceof Frame.IntegerFrame wanted)) {
@@ -56,6 +120,9 @@ public final class MergedSearch {
             total += count.value();
             nearest = wanted.value();
             items.subList(2, items.size()).forEach(row -> rows.add(MergedRow.of(row)));
+            if (items.size() > 2 && items.size() - 2 < count.value()) {
+                lastSent.add(rows.getLast());
+            }
         }
         // a key that moves to another node at this moment
         Set<String> keys = new HashSet<>();
@@ -70,9 +137,12 @@ public final class MergedSearch {
         }
         boolean descending = options.sortBy != null && options.sortBy.descending();
         // the names decide last, so the pages that different nodes return fit together
-        merged.sort(Comparator.comparing(MergedRow::ranked, Ranking.order(descending)).thenComparing(MergedRow::key));
+        Comparator<MergedRow> order = Comparator.comparing(MergedRow::ranked, Ranking.order(descending)).thenComparing(MergedRow::key);
+        merged.sort(order);
         int first = Math.min(options.offset, merged.size());
-        new Reply(reply).write(merged.subList(first, (int) Math.min(merged.size(), (long) first + options.rows)), total);
+        List<MergedRow> page = merged.subList(first, (int) Math.min(merged.size(), (long) first + options.rows));
+        return new Page(page, total, options.rows == 0
+                || lastSent.stream().allMatch(last -> page.size() == options.rows && order.compare(last, page.getLast()) >= 0));
     }
 
     private final class Reply extends RowsReply<MergedRow> {
@@ -106,6 +176,9 @@ public final class MergedSearch {
 
         @Override
         int fields(MergedRow row) {
+            if (reply.buffer().size() >> 20 >= REPLY_MEGABYTES_MAX) {
+                throw new CommandException("The reply is longer than " + REPLY_MEGABYTES_MAX + " MB. Use a lower LIMIT or fewer fields");
+            }
             for (Frame each : row.fields()) {
                 if (each instanceof Frame.Bulk text) {
                     reply.bulk(text.bytes());

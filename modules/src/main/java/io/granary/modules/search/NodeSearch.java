@@ -7,8 +7,7 @@ import io.granary.modules.search.storage.DocumentSet;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.SlotCall;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.function.Consumer;
 
 /** The part of a request over all slots of a cluster that concerns the documents of one node. */
 public final class NodeSearch {
@@ -21,6 +20,12 @@ public final class NodeSearch {
 
     /** A request for the time since a client has last used an index. Only nodes send it. */
     public static final String IDLE = "FT._IDLE";
+
+    /** The beginning of the error of a node whose reply would not fit into the heap of the node that merges it. */
+    static final String TOO_LONG = "ERR the reply of a node needs more than ";
+
+    /** So many replies of nodes have room in the heap for searches. */
+    private static final int REPLIES_IN_HEAP = 4;
 
     private NodeSearch() {}
 
@@ -53,23 +58,31 @@ public final class NodeSearch {
             } else {
                 ClusterStatistics.with(statistics, index, () -> run(call, all, index, slots));
             }
+            requireShortReply(call);
             return true;
         });
     }
 
-    /** The keys of an index that lie in some slots. */
-    public static List<String> keys(NodeIndexes indexes, String name, SlotSet slots) {
-        return indexes.read(all -> {
+    /** Ends a search whose reply has become too long. */
+    static void requireShortReply(SlotCall call) {
+        long bytesMax = call.keyspace().heapShare().bytes() / REPLIES_IN_HEAP;
+        if (call.reply().buffer().size() > bytesMax) {
+            throw new CommandException(TOO_LONG + (bytesMax >> 20) + " MB. Use a lower LIMIT, fewer fields, or a larger GRANARY_HEAP");
+        }
+    }
+
+    /** Visits the keys of an index that lie in some slots. No lock is held meanwhile, so the visitor may delete them. */
+    public static void forEachKey(NodeIndexes indexes, String name, SlotSet slots, Consumer<String> visitor) {
+        indexes.read(all -> {
             Index index = all.find(name);
             if (index == null) {
                 throw new CommandException(UNKNOWN);
             }
-            List<String> keys = new ArrayList<>();
             DocumentSet found = index.within(slots);
             for (int document = found.next(0); document != DocumentSet.END; document = found.next(document + 1)) {
-                keys.add(index.key(document));
+                visitor.accept(index.key(document));
             }
-            return keys;
+            return true;
         });
     }
 
@@ -78,8 +91,8 @@ public final class NodeSearch {
             case "FT.SEARCH" -> PartialSearch.run(call, index, slots);
             case "FT.AGGREGATE" -> PartialAggregation.run(call, index, slots);
             case "FT.INFO" -> IndexFigures.of(index, index.within(slots).count(), all.scannedShare(index)).write(call.reply());
-            case "FT.TAGVALS" ->
-                    IndexCommands.replySet(call.reply(), index.tagValues(SearchText.of(call.request(), 2), index.within(slots)));
+            case PageFields.COMMAND -> PageFields.write(call, index, slots);
+            case "FT.TAGVALS" -> IndexCommands.tagValues(call, index, index.within(slots));
             case "FT.HYBRID" -> HybridCommand.writePart(call, index, slots);
             case "FT.PROFILE" -> ProfileCommand.writePart(call, index, slots);
             case "FT.SPELLCHECK" -> SpellCheckCommand.writePart(call, index, slots);

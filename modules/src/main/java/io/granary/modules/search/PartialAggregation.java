@@ -6,6 +6,7 @@ import io.granary.modules.search.index.Matches;
 import io.granary.modules.search.query.Nearest;
 import io.granary.modules.search.query.ParsedQuery;
 import io.granary.modules.search.rows.DividedSteps;
+import io.granary.modules.search.rows.LateFields;
 import io.granary.modules.search.rows.NeededFields;
 import io.granary.modules.search.rows.NodeRows;
 import io.granary.modules.search.rows.Step;
@@ -14,6 +15,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Progress;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.keyspace.HeapShare;
 import java.util.List;
 
 /**
@@ -37,14 +39,17 @@ final class PartialAggregation {
         Nearest nearest = query.nearest();
         boolean byDistance = nearest != null;
         FoundDocuments documents = new FoundDocuments(index, fields, matches, byDistance, options.addsScores);
-        DividedSteps steps = DividedSteps.of(options.steps, byDistance);
+        List<Step> all = options.keysOnly ? LateFields.of(options.steps).early() : options.steps;
+        DividedSteps steps = DividedSteps.of(all, byDistance);
         ReplyWriter reply = call.reply();
+        HeapShare share = call.keyspace().heapShare();
+        Runnable pause = () -> call.pause(NOTHING_KEPT);
         long[] count = new long[1];
         if (steps.grouped()) {
             List<String> names = NodeRows.names((Step.GroupBy) steps.atNodes().getLast());
             long mark = reply.buffer().mark();
             head(reply, names, new NeededFields(names, List.of(), false), PartialSearch.NO_NEAREST);
-            NodeRows.read(steps.atNodes(), documents, call.keyspace().heapShare(), call.random(), () -> call.pause(NOTHING_KEPT), (_, values) -> {
+            NodeRows.read(steps.atNodes(), documents, share, call.random(), pause, (_, values) -> {
                 reply.array(values.size() + 1L);
                 ValueFrames.write(reply, Value.of(0));
                 values.forEach(value -> ValueFrames.write(reply, value));
@@ -54,10 +59,11 @@ final class PartialAggregation {
             reply.arrayBefore(mark, MergedAggregations.ENTRIES + count[0]);
             return;
         }
-        NeededFields needed = NeededFields.of(options.steps, documents);
+        NeededFields needed = NeededFields.of(all, documents);
         long mark = reply.buffer().mark();
         head(reply, documents.computed(), needed, nearest == null ? PartialSearch.NO_NEAREST : nearest.count());
-        long read = NodeRows.read(steps.atNodes(), documents, call.keyspace().heapShare(), call.random(), () -> call.pause(NOTHING_KEPT), (document, _) -> {
+        long read = NodeRows.read(steps.atNodes(), documents, share, call.random(), pause, (document, _) -> {
+            NodeSearch.requireShortReply(call);
             reply.array(1L + needed.sortKeys().size() + needed.fields().size() + (needed.all() ? 1 : 0));
             ValueFrames.write(reply, Value.of(byDistance ? matches.order(document) : document));
             needed.sortKeys().forEach(name -> ValueFrames.write(reply, documents.sortKey(document, name)));

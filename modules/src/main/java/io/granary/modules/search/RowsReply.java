@@ -5,7 +5,8 @@ import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Field;
 import io.granary.modules.search.schema.Field.Flag;
 import io.granary.resp.ReplyWriter;
-import java.util.List;
+import java.util.Iterator;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +40,7 @@ abstract class RowsReply<R> {
     abstract int fields(R row);
 
     /** @param total the number of all documents that match */
-    final void write(List<R> rows, long total) {
+    final void write(Iterator<R> rows, long total) {
         if (reply.resp3()) {
             reply.map(5);
             reply.status("attributes");
@@ -47,8 +48,8 @@ abstract class RowsReply<R> {
             reply.status("format");
             reply.status(options.expands ? "EXPAND" : "STRING");
             reply.status("results");
-            reply.array(rows.size());
-            rows.forEach(this::map);
+            long mark = reply.buffer().mark();
+            reply.arrayBefore(mark, each(rows, this::map));
             reply.status("total_results");
             reply.integer(total);
             reply.status("warning");
@@ -56,15 +57,26 @@ abstract class RowsReply<R> {
             return;
         }
         int parts = 1 + (options.withScores ? 1 : 0) + (options.withPayloads ? 1 : 0) + (options.withSortKeys ? 1 : 0) + (options.noContent ? 0 : 1);
-        reply.array(1 + (long) rows.size() * parts);
+        long mark = reply.buffer().mark();
         reply.integer(total);
-        for (R row : rows) {
-            SearchText.reply(reply, key(row));
-            facts(row, false);
-            if (!options.noContent) {
-                long mark = reply.buffer().mark();
-                reply.arrayBefore(mark, 2L * fields(row));
-            }
+        reply.arrayBefore(mark, 1 + each(rows, this::flat) * parts);
+    }
+
+    /** Writes the rows, and returns their number. */
+    private long each(Iterator<R> rows, Consumer<R> writer) {
+        long count = 0;
+        for (; rows.hasNext(); count++) {
+            writer.accept(rows.next());
+        }
+        return count;
+    }
+
+    private void flat(R row) {
+        SearchText.reply(reply, key(row));
+        facts(row, false);
+        if (!options.noContent) {
+            long mark = reply.buffer().mark();
+            reply.arrayBefore(mark, 2L * fields(row));
         }
     }
 

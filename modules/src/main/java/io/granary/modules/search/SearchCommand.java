@@ -148,7 +148,7 @@ public final class SearchCommand {
             SearchReply reply = new SearchReply(
                     call.reply(), index, options, ordering.matches(), ordering.fields(), options.excerpts.of(index, this::parse));
             if (slots != null) {
-                reply.writePart(ranked, nearest);
+                reply.writePart(call, ranked, nearest);
             } else {
                 reply.write(ranked.subList(Math.min(options.offset, ranked.size()), ranked.size()));
             }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** The options of FT.SEARCH. */
 final class SearchOptions {
 
-    private static final int ROWS_MAX = 1_000_000;
+    static final int ROWS_MAX = 1_000_000;
     private static final int ROWS_DEFAULT = 10;
     private static final int DIALECT_MAX = 4;
     private static final int FIRST_POSITION = 1;

@@ -8,6 +8,7 @@ import io.granary.modules.search.index.Matches;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.storage.Scores;
 import io.granary.resp.ReplyWriter;
+import io.granary.slots.command.SlotCall;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,15 +37,16 @@ final class SearchReply extends RowsReply<Ranked> {
     }
 
     void write(List<Ranked> rows) {
-        write(rows, matches.documents().count());
+        write(rows.iterator(), matches.documents().count());
     }
 
     /** Writes the rows for the node that merges them with those of other nodes: {@link MergedRow} reads them. */
-    void writePart(List<Ranked> rows, int nearest) {
+    void writePart(SlotCall call, List<Ranked> rows, int nearest) {
         reply.array(2 + (long) rows.size());
         reply.integer(matches.documents().count());
         reply.integer(nearest);
         for (Ranked row : rows) {
+            NodeSearch.requireShortReply(call);
             reply.array(MergedRow.PARTS);
             SearchText.reply(reply, key(row));
             reply.integer(row.document());

@@ -254,6 +254,11 @@ public final class ClientSession extends ClientState {
         }
     }
 
+    /** Whether the connection is open. From any thread. */
+    public boolean isConnected() {
+        return context().channel().isActive();
+    }
+
     /** Whether no client reads replies on this connection. */
     boolean dropsReplies() {
         return closing && !closeAfterReply || !context().channel().isActive();

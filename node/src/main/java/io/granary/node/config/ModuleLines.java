@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The lines for modules in the configuration files that come with Redis 8, Redis Stack and Valkey. Granary has most of these modules built in.
- * The files also load the others for users who never use them, so none of the lines keeps a node from starting.
+ * The lines for modules in the configuration files that come with Redis 8, Redis Stack and Valkey. Granary has most of these modules
+ * built in. The files also load the others for users who never use them, so none of the lines keeps a node from starting.
  */
 final class ModuleLines {
 

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,7 @@ public final class NodeConnection implements AutoCloseable {
 
         private final BlockingQueue<Frame> frames;
         private volatile @Nullable Frame end;
+        private volatile Consumer<ByteBuf> guard = _ -> { };
         private final FrameDecoder decoder = new FrameDecoder(
                 (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_REPLY), DEPTH_MAX);
 
@@ -66,6 +68,7 @@ public final class NodeConnection implements AutoCloseable {
         public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
             ByteBuf bytes = (ByteBuf) message;
             try {
+                guard.accept(bytes);
                 decoder.feed(bytes);
                 for (Frame frame = decoder.next(); frame != null; frame = decoder.next()) {
                     if (!frames.offer(frame)) {
@@ -174,6 +177,11 @@ public final class NodeConnection implements AutoCloseable {
     public Frame ask(int replyMs, byte[] request) throws IOException {
         begin(request);
         return reply(replyMs);
+    }
+
+    /** Sets what sees the bytes of replies on the event loop, before they are decoded. It ends the connection if it throws an exception. */
+    public void guard(Consumer<ByteBuf> guard) {
+        replies.guard = guard;
     }
 
     /** Sends a request. {@link #poll} returns its reply. */

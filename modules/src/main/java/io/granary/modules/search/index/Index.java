@@ -23,10 +23,10 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -410,7 +410,7 @@ public final class Index implements AutoCloseable {
     }
 
     /** All tags that documents of a set have in a TAG field. */
-    public List<String> tagValues(String field, DocumentSet within) {
+    public Stream<String> tagValues(String field, DocumentSet within) {
         if (definition.field(field) == null) {
             throw new CommandException("No such field");
         }

@@ -7,8 +7,10 @@ import io.granary.modules.json.document.JsonType;
 import io.granary.modules.json.document.TextWriter;
 import io.granary.modules.json.path.PathSearch;
 import io.granary.modules.search.expression.Value;
+import io.granary.modules.search.text.TextIndex;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.hash.HashValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
@@ -41,6 +43,12 @@ public final class KeyReader {
     /** The most bytes of all texts of a key together that an index takes. They are in the heap at the same time. */
     private static final int TEXTS_BYTES_MAX = 1 << 25;
 
+    /** Less is copied to the heap without a measurement. */
+    private static final int SHORT_BYTES = 1 << 16;
+    /** A value is in the heap as bytes, as a text, and again as bytes for a reply. */
+    private static final int COPIES = 3;
+    /** The heap for a field of a hash beside its name and its value. */
+    private static final int FIELD_BYTES = 150;
     /** The most elements of an array that an index takes. */
     private static final int ELEMENTS_MAX = 1 << 17;
 
@@ -188,7 +196,14 @@ public final class KeyReader {
             fields.put("$", Value.of(asJson(document, 0)));
         }
         if (hash != null) {
+            long[] unmeasured = new long[1];
             hash.forEach((field, value, expiryMs) -> {
+                unmeasured[0] += (long) FIELD_BYTES + field.length() + value.length();
+                if (unmeasured[0] > SHORT_BYTES) {
+                    // the map doubles its table now and then
+                    HeapRoom.require(SHORT_BYTES + 2L * Long.BYTES * fields.size());
+                    unmeasured[0] = 0;
+                }
                 if (isAlive(expiryMs)) {
                     fields.put(latin(field), Value.of(latin(value)));
                 }
@@ -206,6 +221,9 @@ public final class KeyReader {
     private static void requireRoom(long bytes) {
         if (bytes > VALUE_BYTES_MAX) {
             throw new CommandException("ERR a search cannot use a value of more than " + VALUE_BYTES_MAX + " bytes");
+        }
+        if (bytes > SHORT_BYTES) {
+            HeapRoom.require(COPIES * bytes);
         }
     }
 
@@ -289,6 +307,7 @@ public final class KeyReader {
         if (textBytes > TEXTS_BYTES_MAX) {
             throw new InvalidFieldException("The texts of the key have more than " + TEXTS_BYTES_MAX + " bytes");
         }
+        TextIndex.requireRoomForWords(textBytes);
         return text;
     }
 

@@ -12,6 +12,8 @@ import io.granary.modules.search.text.Letters;
 import io.granary.modules.search.text.TermMatcher;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The tags of a TAG field, and the documents of each. */
@@ -131,13 +133,7 @@ final class TagIndex implements FieldIndex<List<String>> {
     }
 
     /** All tags that a living document has. */
-    List<String> values(DocumentSet alive) {
-        List<String> values = new ArrayList<>();
-        for (int tag = 0; tag < tags.end(); tag++) {
-            if (tags.has(tag) && postings.hasAny(tags.data(tag), alive)) {
-                values.add(tags.name(tag));
-            }
-        }
-        return values;
+    Stream<String> values(DocumentSet alive) {
+        return IntStream.range(0, tags.end()).filter(tag -> tags.has(tag) && postings.hasAny(tags.data(tag), alive)).mapToObj(tags::name);
     }
 }

@@ -59,7 +59,7 @@ public record DividedSteps(List<Step> atNodes, List<Step> merged, boolean groupe
     }
 
     private static boolean isForEachRow(Step step) {
-        return step instanceof Step.Load || step instanceof Step.LoadAll || step instanceof Step.Apply || step instanceof Step.Filter;
+        return !(step instanceof Step.GroupBy || step instanceof Step.SortBy || step instanceof Limit);
     }
 
     private static Limit firstOf(Limit limit) {

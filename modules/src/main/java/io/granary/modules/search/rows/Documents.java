@@ -31,6 +31,11 @@ public interface Documents {
         return 0;
     }
 
+    /** Whether the key of a document still exists. */
+    default boolean exists(int document) {
+        return true;
+    }
+
     /** Whether the documents are hashes, not JSON documents. */
     boolean areHashes();
 

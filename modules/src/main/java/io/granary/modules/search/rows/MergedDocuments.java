@@ -1,9 +1,12 @@
 package io.granary.modules.search.rows;
 
 import io.granary.modules.search.expression.Value;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +28,14 @@ public final class MergedDocuments implements Documents {
     private final long unread;
     private int next;
 
+    /** Gets the late fields of a document; null if the rows have all fields. */
+    private @Nullable IntFunction<@Nullable Merged> late;
+
+    private List<String> lateSources = List.of();
+
+    /** The late fields of the document for which {@link #exists} was called last. */
+    private @Nullable Merged opened;
+
     /**
      * @param needed what the rows have
      * @param known the names of {@link #isKnown}
@@ -42,6 +53,32 @@ public final class MergedDocuments implements Documents {
         this.unread = unread;
         needed.sortKeys().forEach(name -> sortKeys.put(name, sortKeys.size()));
         needed.fields().forEach(name -> fields.put(name, sortKeys.size() + fields.size()));
+    }
+
+    /** The keys of some documents. The shards send them in place of {@link LateFields}. */
+    public List<String> keys(int[] documents) {
+        return Arrays.stream(documents).mapToObj(document -> Objects.requireNonNull(field(document, KEY)).text()).toList();
+    }
+
+    /**
+     * Begins again with the first document. From now on, the documents of a page also have the late fields.
+     *
+     * @param read gets the values of {@link LateFields#sources} for a position in the page; null if the key has gone
+     */
+    public void readLate(LateFields wanted, int[] page, IntFunction<@Nullable Merged> read) {
+        int[] positions = new int[rows.size()];
+        for (int position = 0; position < page.length; position++) {
+            positions[page[position]] = position;
+        }
+        late = document -> read.apply(positions[document]);
+        lateSources = wanted.sources();
+        next = 0;
+    }
+
+    @Override
+    public boolean exists(int document) {
+        opened = late == null ? null : late.apply(document);
+        return late == null || opened != null;
     }
 
     @Override
@@ -103,11 +140,17 @@ public final class MergedDocuments implements Documents {
     @Override
     public @Nullable Value field(int document, String name) {
         Integer place = fields.get(name);
-        return place == null ? rows.get(document).all().get(name) : rows.get(document).values().get(place);
+        if (place != null) {
+            return rows.get(document).values().get(place);
+        }
+        if (opened != null && lateSources.contains(name)) {
+            return computed.contains(name) ? sortKey(document, name) : opened.values().get(lateSources.indexOf(name));
+        }
+        return all(document).get(name);
     }
 
     @Override
     public Map<String, Value> all(int document) {
-        return rows.get(document).all();
+        return (opened == null ? rows.get(document) : opened).all();
     }
 }

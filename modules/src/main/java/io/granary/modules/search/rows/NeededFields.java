@@ -20,22 +20,19 @@ public record NeededFields(List<String> sortKeys, List<String> fields, boolean a
         Set<String> known = new LinkedHashSet<>(documents.computed());
         Set<String> loaded = new LinkedHashSet<>();
         boolean all = false;
+        boolean reservesAll = false;
         for (Step step : steps) {
-            List<String> named = new ArrayList<>();
-            switch (step) {
-                case Step.Load load -> load.fields().stream().map(Loaded::source).forEach(loaded::add);
-                case Step.LoadAll _ -> all = true;
-                case Step.Apply apply -> addOperands(apply.expression(), named);
-                case Step.Filter filter -> addOperands(filter.expression(), named);
-                case Step.SortBy sortBy -> sortBy.keys().forEach(key -> named.add(key.name()));
-                case Step.GroupBy groupBy -> {
-                    named.addAll(groupBy.names());
-                    groupBy.reductions().forEach(reduction -> reduction.arguments().stream().map(Step::name).forEach(named::add));
-                }
-                case Step.Limit _ -> { }
+            if (step instanceof Step.Load load) {
+                load.fields().stream().map(Loaded::source).forEach(loaded::add);
+            } else if (step instanceof Step.Reserve reserve) {
+                // the other fields are asked for by the key
+                loaded.add(Documents.KEY);
+                reservesAll |= reserve.all();
             }
+            all |= step instanceof Step.LoadAll;
+            List<String> named = named(step);
             named.stream().filter(documents::isKnown).forEach(known::add);
-            if (all) {
+            if (all || reservesAll) {
                 // after LOAD *, steps read fields as LOAD does
                 loaded.addAll(named);
             }
@@ -44,6 +41,22 @@ public record NeededFields(List<String> sortKeys, List<String> fields, boolean a
             }
         }
         return new NeededFields(List.copyOf(known), List.copyOf(loaded), all);
+    }
+
+    /** The names whose values a step computes with. */
+    static List<String> named(Step step) {
+        List<String> named = new ArrayList<>();
+        switch (step) {
+            case Step.Apply apply -> addOperands(apply.expression(), named);
+            case Step.Filter filter -> addOperands(filter.expression(), named);
+            case Step.SortBy sortBy -> sortBy.keys().forEach(key -> named.add(key.name()));
+            case Step.GroupBy groupBy -> {
+                named.addAll(groupBy.names());
+                groupBy.reductions().forEach(reduction -> reduction.arguments().stream().map(Step::name).forEach(named::add));
+            }
+            case Step.Load _, Step.LoadAll _, Step.Reserve _, Step.LoadLate _, Step.Limit _ -> { }
+        }
+        return named;
     }
 
     private static void addOperands(String expression, List<String> named) {

@@ -5,7 +5,9 @@ import io.granary.modules.search.rows.Step.Reduction;
 import io.granary.slots.command.CommandException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -71,12 +73,24 @@ final class Pipeline {
                 loadsAll = true;
                 each(row -> row.others(documents.all(row.document)));
             }
+            case Step.Reserve reserve -> {
+                reserve.names().forEach(columns::add);
+                loadsAll |= reserve.all();
+            }
+            case Step.LoadLate late -> {
+                filter(row -> documents.exists(row.document));
+                late.fields().forEach(this::load);
+                each(row -> row.others(late.all() ? documents.all(row.document) : Map.of()));
+            }
             case Step.Apply apply -> {
                 Expression expression = Expression.of(apply.expression(), this::operand);
                 int column = columns.add(apply.name());
                 each(row -> row.set(column, expression.evaluate(row)));
             }
-            case Step.Filter filter -> filter(Expression.of(filter.expression(), this::operand));
+            case Step.Filter filter -> {
+                Expression condition = Expression.of(filter.expression(), this::operand);
+                filter(row -> condition.evaluate(row).isTrue());
+            }
             case Step.GroupBy groupBy -> group(groupBy);
             case Step.SortBy sortBy -> sort(sortBy, following);
             case Step.Limit limit -> rows = new Limiting(rows, limit.offset(), limit.count());
@@ -95,11 +109,11 @@ final class Pipeline {
         };
     }
 
-    private void filter(Expression condition) {
+    private void filter(Predicate<Row> condition) {
         Rows source = rows;
         rows = () -> {
             Row row = source.next();
-            while (row != null && !condition.evaluate(row).isTrue()) {
+            while (row != null && !condition.test(row)) {
                 row = source.next();
             }
             return row;

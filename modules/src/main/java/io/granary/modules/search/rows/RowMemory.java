@@ -1,6 +1,6 @@
 package io.granary.modules.search.rows;
 
-import io.granary.slots.command.CommandException;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.keyspace.HeapShare;
 
 /** The heap that the steps of one request occupy with collected rows. All requests together have a limit. */
@@ -9,7 +9,6 @@ public final class RowMemory implements AutoCloseable {
     /** The heap is taken in parts of this size. */
     private static final long PART_BYTES = 1 << 16;
 
-    private static final int MEGABYTE = 1 << 20;
 
     private final HeapShare share;
     private long taken;
@@ -26,11 +25,12 @@ public final class RowMemory implements AutoCloseable {
             return;
         }
         long part = Math.max(PART_BYTES, used - taken);
-        if (!share.take(part)) {
-            throw new CommandException("The groups and sorted rows of all searches need more than " + share.bytes() / MEGABYTE
-                    + " MB. Use a narrower query, fewer fields, or a LIMIT behind SORTBY");
-        }
+        HeapRoom.take(share, part);
         taken += part;
+    }
+
+    public long used() {
+        return used;
     }
 
     /** Gives heap back to the same request. */

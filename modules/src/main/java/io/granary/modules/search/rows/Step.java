@@ -24,6 +24,12 @@ public sealed interface Step {
     /** {@code LOAD *}. */
     record LoadAll() implements Step {}
 
+    /** Stands for a LOAD whose fields {@link LoadLate} reads: it keeps their places in the row. No client can write it. */
+    record Reserve(List<String> names, boolean all) implements Step {}
+
+    /** Adds the {@link LateFields}, and leaves out rows whose keys have gone. No client can write it. */
+    record LoadLate(List<Loaded> fields, boolean all) implements Step {}
+
     /** {@code APPLY}: adds the value of an expression. */
     record Apply(String expression, String name) implements Step {}
 

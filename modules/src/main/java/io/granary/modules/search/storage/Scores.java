@@ -1,7 +1,11 @@
 package io.granary.modules.search.storage;
 
+import io.granary.slots.command.HeapRoom;
+
 /** A score for each document of a set, 0 at first. It needs memory only for these documents. */
 public final class Scores {
+
+    private static final int FEW_DOCUMENTS = 1 << 13;
 
     private final DocumentSet documents;
     private final int[][] ranks;
@@ -11,7 +15,12 @@ public final class Scores {
     public Scores(DocumentSet documents) {
         this.documents = documents;
         ranks = documents.ranks();
-        scores = new double[documents.count()];
+        int count = documents.count();
+        if (count > FEW_DOCUMENTS) {
+            // any number of searches may be between two of their steps
+            HeapRoom.require((long) count * Double.BYTES);
+        }
+        scores = new double[count];
     }
 
     public DocumentSet documents() {

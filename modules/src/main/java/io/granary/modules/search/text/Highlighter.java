@@ -3,6 +3,7 @@ package io.granary.modules.search.text;
 import io.granary.modules.search.query.ParsedQuery;
 import io.granary.modules.search.query.Query;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.HeapRoom;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -16,6 +17,11 @@ public final class Highlighter {
 
     /** The longest text that it returns. The marks may be much longer than the words. */
     private static final int TEXT_BYTES_MAX = 1 << 25;
+
+    private static final int SHORT_TEXT_BYTES = 1 << 18;
+
+    /** A text that grows, or is complete, is copied. */
+    private static final int COPIES = 2;
 
     /** The texts before and after a word that was found. */
     public record Marks(String before, String after) {}
@@ -89,6 +95,7 @@ public final class Highlighter {
     }
 
     private List<Word> words(String text, String field) {
+        TextIndex.requireRoomForWords(text.length());
         BitSet known = new BitSet();
         index.fields().numbers(List.of(field)).stream().forEach(number -> known.or(wanted.getOrDefault(number, new BitSet())));
         List<Word> words = new ArrayList<>();
@@ -113,6 +120,9 @@ public final class Highlighter {
     }
 
     private static void requireRoom(StringBuilder text) {
+        if (text.length() > SHORT_TEXT_BYTES) {
+            HeapRoom.require((long) COPIES * text.capacity());
+        }
         if (text.length() > TEXT_BYTES_MAX) {
             throw new CommandException("A text with highlighted words is longer than " + TEXT_BYTES_MAX + " bytes");
         }

@@ -3,6 +3,7 @@ package io.granary.modules.search.text;
 import io.granary.modules.search.storage.DocumentSet;
 import io.granary.modules.search.storage.IndexMemory;
 import io.granary.modules.search.storage.Sweep;
+import io.granary.slots.command.HeapRoom;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,11 @@ public final class TextIndex {
 
     /** The most words of a document. The rest is not indexed. */
     static final int TOKENS_MAX = 1 << 20;
+
+    /** The heap for each word of a text that is indexed or highlighted. */
+    private static final int TOKEN_BYTES = 32;
+
+    private static final int SHORT_TEXT_BYTES = 1 << 14;
 
     /** Longer words are left out, such as a file that is written in digits: searches for similar words copy each word to the heap. */
     private static final int WORD_BYTES_MAX = 1 << 16;
@@ -219,5 +225,12 @@ public final class TextIndex {
             found += counting.contains(cursor.document()) ? 1 : 0;
         }
         return found;
+    }
+
+    /** Throws the error for the client unless the heap has room for the words of texts with so many bytes. */
+    public static void requireRoomForWords(long textBytes) {
+        if (textBytes > SHORT_TEXT_BYTES) {
+            HeapRoom.require(Math.min(textBytes / 2, TOKENS_MAX) * TOKEN_BYTES);
+        }
     }
 }

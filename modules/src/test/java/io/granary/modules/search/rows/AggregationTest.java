@@ -179,12 +179,10 @@ class AggregationTest {
 
     @Test
     void stepsThatCollectRowsHaveALimit() throws IOException {
-        String refusal = "The groups and sorted rows of all searches need more than 1 MB. "
-                + "Use a narrower query, fewer fields, or a LIMIT behind SORTBY";
         for (String steps : List.of("GROUPBY 1 @name", "SORTBY 1 @name MAX 0", "GROUPBY 0 REDUCE TOLIST 1 @name",
                 "GROUPBY 0 REDUCE COUNT_DISTINCT 1 @name", "GROUPBY 0 REDUCE QUANTILE 2 @price 0.5")) {
             try (Aggregation aggregation = aggregation(Shop.ofSize(200_000), steps)) {
-                assertThatThrownBy(() -> part(aggregation, Long.MAX_VALUE)).as(steps).hasMessage(refusal);
+                assertThatThrownBy(() -> part(aggregation, Long.MAX_VALUE)).as(steps).hasMessage(heap.refusal());
             }
             assertThat(heap.taken()).isZero();
         }

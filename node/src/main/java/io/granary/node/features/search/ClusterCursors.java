@@ -88,9 +88,8 @@ final class ClusterCursors {
                 }
                 List<String> note = new ArrayList<>(indexes);
                 note.addFirst(reply.resp3() ? RESP3 : "");
-                Frame found = shards.askNode(node, arguments, Catalog.encode(note));
+                Frame found = shards.askNode(node, arguments, Catalog.encode(note), memory);
                 if (found instanceof Frame.Bulk(byte[] encoded)) {
-                    memory.take(encoded.length);
                     reply.raw(encoded);
                     return;
                 }
@@ -117,7 +116,7 @@ final class ClusterCursors {
         List<String> words = Catalog.decode(note);
         List<String> indexes = new ArrayList<>(definitions.readable(rights));
         indexes.retainAll(words.subList(1, words.size()));
-        replies.answer(session, Shards.NODE_TIMEOUT_MS, (reply, _) -> {
+        replies.answer(session, Shards.NODE_TIMEOUT_MS, (reply, memory) -> {
             CommandException[] refused = new CommandException[1];
             ByteBuf encoded = replies.write(writer -> {
                 writer.resp3(words.getFirst().equals(RESP3));
@@ -131,6 +130,7 @@ final class ClusterCursors {
                 if (refused[0] != null) {
                     throw refused[0];
                 }
+                memory.take(encoded.readableBytes());
                 reply.bulk(ByteBufUtil.getBytes(encoded));
             } finally {
                 encoded.release();

@@ -1,19 +1,15 @@
 package io.granary.node.features.search;
 
-import io.granary.modules.search.ClusterStatistics;
 import io.granary.modules.search.InfoCommand;
 import io.granary.modules.search.MergedAggregations;
 import io.granary.modules.search.MergedHybrid;
 import io.granary.modules.search.MergedSearch;
 import io.granary.modules.search.MergedSpellCheck;
-import io.granary.modules.search.NodeSearch;
 import io.granary.modules.search.ProfileCommand;
 import io.granary.modules.search.SynonymCommands;
-import io.granary.modules.search.rows.RowMemory;
 import io.granary.modules.search.schema.Definition;
 import io.granary.node.client.ClientSession;
 import io.granary.node.dispatch.ClusterIndexes;
-import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
@@ -39,7 +35,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterSearch implements ClusterIndexes {
 
-    private static final long TIMEOUT_MS_MAX = 15_000;
+    /** How long a client waits for a change of the definitions. */
+    private static final long CHANGE_TIMEOUT_MS = 30_000;
+
+    /** These wait for a new index, however long it reads the keys. Each request to the shards has a timeout of its own. */
+    private static final Set<String> WAITING = Set.of(
+            "ft.search", "ft.aggregate", "ft.hybrid", "ft.profile", "ft.tagvals", "ft.spellcheck", "ft.dropindex");
 
     /** The argument with the name of the index, or with an alias. */
     private static final Map<String, Integer> NAMES = Map.ofEntries(
@@ -119,17 +120,18 @@ final class ClusterSearch implements ClusterIndexes {
         byte[][] arguments = new byte[request.count()][];
         Arrays.setAll(arguments, request::toBytes);
         arguments[0] = command.fullName().split("\\|", 2)[0].toUpperCase(Locale.ROOT).getBytes(StandardCharsets.US_ASCII);
-        Request copy = InternalRequests.of(arguments);
+        ClientSearch search = new ClientSearch(arguments, session::isConnected, shards, statistics, share);
+        Request copy = search.request();
         LaterReplies.Work work = switch (command.fullName()) {
-            case "ft._list" -> (reply, memory) -> writeSet(reply, texts(ask(arguments, memory), definitions.names()));
+            case "ft._list" -> (reply, memory) -> writeSet(reply, texts(search.ask(memory), definitions.names()));
             case "ft.create" -> definitions.create(copy, rights);
             case "ft.cursor|read", "ft.cursor|del" -> cursors.answer(copy, arguments, rights);
             case "ft.dictadd" -> dictionaries.add(copy);
             case "ft.dictdel" -> dictionaries.delete(copy);
             case "ft.dictdump" -> dictionaries.dump(copy);
-            default -> of(command.fullName(), definition(copy, command, rights), copy, arguments, rights);
+            default -> of(command.fullName(), definition(copy, command, rights), search, rights);
         };
-        replies.answer(session, 2 * TIMEOUT_MS_MAX, work);
+        replies.answer(session, WAITING.contains(command.fullName()) ? 0 : CHANGE_TIMEOUT_MS, work);
     }
 
     private Definition definition(Request request, Command<?> command, KeyRights rights) {
@@ -151,43 +153,41 @@ final class ClusterSearch implements ClusterIndexes {
         }
     }
 
-    private LaterReplies.Work of(String command, Definition definition, Request request, byte[][] arguments, KeyRights rights) {
+    private LaterReplies.Work of(String command, Definition definition, ClientSearch search, KeyRights rights) {
+        Request request = search.request();
         return switch (command) {
             case "ft.search" -> {
                 MergedSearch merged = new MergedSearch(request, definition);
-                yield (reply, memory) -> merged.write(reply, askWithScores(request, arguments, memory));
+                yield (reply, _) -> merged.write(reply, search);
             }
             case "ft.aggregate" -> {
                 MergedAggregations.check(request);
-                yield (reply, memory) -> aggregations.begin(request, definition, askWithScores(request, arguments, memory), reply, random.get(), clock.unixMs());
+                yield (reply, _) -> aggregations.begin(request, definition, search, reply, random.get(), clock::unixMs);
             }
             case "ft.hybrid" -> {
                 MergedHybrid merged = new MergedHybrid(request, definition);
-                long begunMs = clock.unixMs();
-                yield (reply, memory) -> merged.write(
-                        reply, askWithScores(request, arguments, memory), share, random.get(), begunMs, clock.unixMs());
+                yield (reply, _) -> merged.write(reply, search, random.get(), clock::unixMs);
             }
             case "ft.profile" -> {
-                byte[][] search = ProfileCommand.search(request);
                 LaterReplies.Work searching = of(
                         text(request, 2).toUpperCase(Locale.ROOT).equals("AGGREGATE") ? "ft.aggregate" : "ft.search", definition,
-                        InternalRequests.of(search), search, rights);
+                        search.with(ProfileCommand.search(request)), rights);
                 yield (reply, memory) -> {
                     long begunNanos = clock.nanos();
                     long mark = reply.buffer().mark();
                     searching.write(reply, memory);
                     long tookNanos = clock.nanos() - begunNanos;
-                    ProfileCommand.write(reply, mark, tookNanos, ask(arguments, memory));
+                    ProfileCommand.write(reply, mark, tookNanos, search.ask(memory));
                 };
             }
-            case "ft.info" -> (reply, memory) -> InfoCommand.write(reply, definition, ask(arguments, memory));
-            case "ft.tagvals" -> (reply, memory) -> writeSet(reply, texts(ask(arguments, memory), Set.of()));
-            case "ft.explain", "ft.explaincli" -> (reply, memory) -> write(reply, ask(arguments, memory).getFirst());
+            case "ft.info" -> (reply, memory) -> InfoCommand.write(reply, definition, search.ask(memory));
+            case "ft.tagvals" -> (reply, memory) -> writeSet(reply, texts(search.ask(memory), Set.of()));
+            case "ft.explain", "ft.explaincli" -> (reply, memory) -> write(reply, search.ask(memory).getFirst());
             case "ft.synupdate" -> definitions.addSynonyms(definition, request);
             case "ft.syndump" -> (reply, _) -> SynonymCommands.write(reply, definitions.synonyms(definition));
             case "ft.spellcheck" -> {
                 MergedSpellCheck merged = new MergedSpellCheck(request, dictionaries::find);
-                yield (reply, memory) -> merged.write(reply, ask(arguments, memory));
+                yield (reply, memory) -> merged.write(reply, search.ask(memory));
             }
             case "ft.alter" -> definitions.alter(definition, request);
             case "ft.dropindex" -> {
@@ -195,7 +195,7 @@ final class ClusterSearch implements ClusterIndexes {
                 Definitions.require(rights, definition, withKeys);
                 yield (reply, memory) -> {
                     if (withKeys) {
-                        ask(arguments, memory);
+                        search.ask(memory);
                     }
                     definitions.drop(definition);
                     reply.ok();
@@ -206,43 +206,6 @@ final class ClusterSearch implements ClusterIndexes {
             case "ft.aliasdel" -> definitions.deleteAlias(text(request, 1));
             default -> throw new IllegalStateException(command);
         };
-    }
-
-    private List<Frame> ask(byte[][] arguments, RowMemory memory) throws InterruptedException {
-        return ask(arguments, ClusterStatistics.NONE, memory);
-    }
-
-    private List<Frame> ask(byte[][] arguments, String sums, RowMemory memory) throws InterruptedException {
-        Request request = InternalRequests.of(arguments);
-        long begunMs = clock.unixMs();
-        try {
-            return shards.ask(arguments, sums, timeoutMs(request), memory);
-        } catch (CommandException failure) {
-            int askedMs = MergedSearch.timeoutMs(request);
-            throw askedMs > 0 && clock.unixMs() - begunMs >= askedMs ? new CommandException(SearchCall.TIMED_OUT) : failure;
-        }
-    }
-
-    /** How long a search may take: as TIMEOUT says, but not for ever. */
-    static long timeoutMs(Request request) {
-        int askedMs = MergedSearch.timeoutMs(request);
-        return askedMs == 0 ? TIMEOUT_MS_MAX : Math.min(askedMs, TIMEOUT_MS_MAX);
-    }
-
-    /** Asks first for statistics if the reply depends on scores. So the number of shards does not change the order. */
-    private List<Frame> askWithScores(Request request, byte[][] arguments, RowMemory memory) throws InterruptedException {
-        if (!MergedSearch.isScored(request)) {
-            return ask(arguments, memory);
-        }
-        String sum = statistics.find(arguments);
-        if (sum == null) {
-            sum = ClusterStatistics.sum(ask(arguments, NodeSearch.ASKED, memory));
-            if (ClusterStatistics.needHighest(request)) {
-                sum = ClusterStatistics.withHighest(sum, ask(arguments, NodeSearch.ASKED + sum, memory));
-            }
-            statistics.put(arguments, sum);
-        }
-        return ask(arguments, sum, memory);
     }
 
     private static Set<String> texts(List<Frame> parts, Set<String> more) {

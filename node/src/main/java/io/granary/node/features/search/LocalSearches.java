@@ -51,9 +51,6 @@ final class LocalSearches implements AutoCloseable {
     private static final long END_MS = 5000;
     /** How often a search begins again because slots have moved meanwhile. */
     private static final int TRIES = 3;
-    /** So many replies of nodes have room in the heap for results. */
-    private static final int REPLIES_IN_HEAP = 4;
-    private static final int MEGABYTE = 1 << 20;
     private static final byte[] DELETE = "DEL".getBytes(StandardCharsets.US_ASCII);
     /** So long may a search keep the thread of its caller, which serves other clients. Its last step may take as long again. */
     private static final long BRIEF_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
@@ -67,7 +64,8 @@ final class LocalSearches implements AutoCloseable {
     /** The commands that do not wait for an index which still reads all keys, and how long they wait for a smaller part of this work. */
     private static final Map<String, Long> CATCH_UP_MS_MAX = Map.of("FT.INFO", 500L, "FT._LIST", 0L, "FT.EXPLAIN", 0L, "FT.EXPLAINCLI", 0L);
 
-    private static final String STILL_READS = "ERR a new index still reads the keys that were there before it. FT.INFO shows the progress";
+    /** The node that has asked knows this text, and asks again. */
+    static final String STILL_READS = "ERR a new index still reads the keys that were there before it. FT.INFO shows the progress";
     private static final String TOO_MANY = "ERR more than " + WAITING_MAX + " searches wait on a node";
 
     private final Keyspace keyspace;
@@ -177,24 +175,28 @@ final class LocalSearches implements AutoCloseable {
      * @param done gets the reply, which it releases: the slots that the search has covered, and what it has found
      */
     void search(Request request, SlotQuestion asked, String statistics, Consumer<ByteBuf> done) {
-        ByteBuf found = thread.getQueue().isEmpty() ? searchBriefly(request, asked, statistics) : null;
+        long timeoutMs = ClientSearch.timeoutMs(request);
+        Search search = new Search(request, asked, statistics, clock.unixMs() + timeoutMs);
+        ByteBuf found = thread.getQueue().isEmpty() ? searchBriefly(search) : null;
         if (found != null) {
             done.accept(found);
             return;
         }
         // the error has to arrive while the other node still waits for it
-        long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(ClusterSearch.timeoutMs(request)) / 10 * 9;
-        searchLater(request, asked, statistics, clock.nanos() + timeoutNanos, done);
+        searchLater(search, clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs) / 10 * 9, done);
     }
 
+    /** @param endMs when the node that has asked stops waiting. The time in the queue counts, so the searches of the past do not pile up */
+    private record Search(Request request, SlotQuestion asked, String statistics, long endMs) {}
+
     /** @param endNanos how long to wait for a new index */
-    private void searchLater(Request request, SlotQuestion asked, String statistics, long endNanos, Consumer<ByteBuf> done) {
+    private void searchLater(Search search, long endNanos, Consumer<ByteBuf> done) {
         try {
             thread.execute(() -> {
-                if (!CATCH_UP_MS_MAX.containsKey(request.toText(0)) && stillReads()) {
+                if (!CATCH_UP_MS_MAX.containsKey(search.request.toText(0)) && stillReads()) {
                     // requests that do not wait for a new index have their turn in between
                     if (clock.nanos() - endNanos < 0) {
-                        searchLater(request, asked, statistics, endNanos, done);
+                        searchLater(search, endNanos, done);
                     } else {
                         done.accept(replies.write(reply -> answer(reply, SlotSet.EMPTY, () -> reply.error(STILL_READS))));
                     }
@@ -203,7 +205,7 @@ final class LocalSearches implements AutoCloseable {
                 ByteBuf reply;
                 turn.lock();
                 try {
-                    reply = reply(request, asked, statistics, SearchCall.ANY_TIME);
+                    reply = reply(search, SearchCall.ANY_TIME);
                 } finally {
                     turn.unlock();
                 }
@@ -235,15 +237,15 @@ final class LocalSearches implements AutoCloseable {
     }
 
     /** Runs a short search. Returns null if it takes longer, or if another search runs. */
-    private @Nullable ByteBuf searchBriefly(Request request, SlotQuestion asked, String statistics) {
-        if (deletes(request) || closed || !turn.tryLock()) {
+    private @Nullable ByteBuf searchBriefly(Search search) {
+        if (deletes(search.request) || closed || !turn.tryLock()) {
             return null;
         }
         try {
             if (!indexes.areNearlyUpToDate()) {
                 return null;
             }
-            return reply(request, asked, statistics, clock.nanos() + BRIEF_NANOS);
+            return reply(search, clock.nanos() + BRIEF_NANOS);
         } catch (SearchCall.LongerException _) {
             return null;
         } finally {
@@ -251,7 +253,8 @@ final class LocalSearches implements AutoCloseable {
         }
     }
 
-    private ByteBuf reply(Request request, SlotQuestion asked, String statistics, long stepsEndNanos) {
+    private ByteBuf reply(Search search, long stepsEndNanos) {
+        SlotQuestion asked = search.asked;
         applyDefinitions();
         return replies.write(reply -> {
             long mark = reply.buffer().mark();
@@ -259,7 +262,7 @@ final class LocalSearches implements AutoCloseable {
                 reply.buffer().rewind(mark);
                 SlotSet current = current(asked.slots());
                 SlotSet served = served(asked).and(current);
-                answer(reply, served, () -> run(request, served, statistics, stepsEndNanos, reply));
+                answer(reply, served, () -> run(search, served, stepsEndNanos, reply));
                 // the keys of a slot that was handed over may be deleted before the search has read them
                 if (served(asked).containsAll(served)) {
                     return;
@@ -330,10 +333,14 @@ final class LocalSearches implements AutoCloseable {
     /** The slots of a view. Computing them takes longer than a short search. */
     private record Served(ClusterView view, SlotSet slots) {}
 
-    private void run(Request request, SlotSet served, String statistics, long stepsEndNanos, ReplyWriter reply) {
+    private void run(Search search, SlotSet served, long stepsEndNanos, ReplyWriter reply) {
+        Request request = search.request;
         long mark = reply.buffer().mark();
         try {
             long nowMs = clock.unixMs();
+            if (nowMs > search.endMs) {
+                throw new CommandException(SearchCall.TIMED_OUT);
+            }
             indexes.takeNotes(nowMs);
             long catchUpMs = CATCH_UP_MS_MAX.getOrDefault(request.toText(0), Long.MAX_VALUE);
             boolean more = true;
@@ -344,17 +351,13 @@ final class LocalSearches implements AutoCloseable {
                 }
             }
             if (deletes(request)) {
-                delete(NodeSearch.keys(indexes, ClusterSearch.text(request, 1), served));
+                delete(ClusterSearch.text(request, 1), served);
                 reply.ok();
                 return;
             }
-            SearchCall call = new SearchCall(keyspace, reply, random, clock, nowMs + ClusterSearch.timeoutMs(request), stepsEndNanos);
+            SearchCall call = new SearchCall(keyspace, reply, random, clock, search.endMs, stepsEndNanos);
             call.begin(request, 0, 0, nowMs);
-            NodeSearch.run(call, indexes, served, statistics);
-            if (reply.buffer().size() - mark > keyspace.heapShare().bytes() / REPLIES_IN_HEAP) {
-                throw new CommandException("ERR the reply of a node needs more than "
-                        + keyspace.heapShare().bytes() / REPLIES_IN_HEAP / MEGABYTE + " MB. Use a lower LIMIT or fewer fields");
-            }
+            NodeSearch.run(call, indexes, served, search.statistics);
         } catch (CommandException failure) {
             reply.buffer().rewind(mark);
             reply.error(failure.text());
@@ -377,14 +380,14 @@ final class LocalSearches implements AutoCloseable {
     }
 
     /** Deletes the keys of an index: FT.DROPINDEX with DD. */
-    private void delete(List<String> keys) {
+    private void delete(String index, SlotSet slots) {
         try (BackgroundCommands changes = writes.get()) {
-            for (String key : keys) {
+            NodeSearch.forEachKey(indexes, index, slots, key -> {
                 byte[] name = key.getBytes(StandardCharsets.ISO_8859_1);
                 if (!changes.inSlot(Slot.of(name), () -> changes.run(DELETE, name))) {
                     throw new CommandException("ERR a node cannot delete keys now. The index still exists");
                 }
-            }
+            });
         }
     }
 

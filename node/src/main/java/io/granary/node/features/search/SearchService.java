@@ -59,8 +59,7 @@ public final class SearchService implements NodeFeature {
         LaterReplies replies = new LaterReplies(allocator, keyspace.heapShare(), faults);
         local = new LocalSearches(keyspace, view, condition, clock, replies, random.split(), faults, links);
         connections = new ShardConnections(connector);
-        aggregations = new MergedAggregations(
-                keyspace.heapShare(), () -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()));
+        aggregations = new MergedAggregations(() -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()));
         Definitions changes = new Definitions(definitions, keyspace);
         Shards shards = new Shards(view, local, connections, reads, clock);
         Supplier<SplittableRandom> generators = () -> {

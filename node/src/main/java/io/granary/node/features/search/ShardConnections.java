@@ -44,6 +44,8 @@ final class ShardConnections implements AutoCloseable {
         if (closed || waiting.size() >= IDLE_MAX) {
             connection.close();
         } else {
+            // the guard of the last search would keep its request in the heap
+            connection.guard(_ -> { });
             waiting.addLast(connection);
         }
     }

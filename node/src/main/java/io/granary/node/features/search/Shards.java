@@ -11,12 +11,11 @@ import io.granary.node.network.NodeConnection;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.resp.Request;
-import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
+import io.netty.buffer.ByteBuf;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -36,12 +35,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Shards {
 
-    /** How long a single node may need for its answer. */
+    /** How long a single node may need for its answer, unless the client sets a TIMEOUT. */
     static final long NODE_TIMEOUT_MS = 15_000;
 
     private static final long RETRY_MS = 20;
     private static final long POLL_MS = 50;
-    private static final int FRAME_BYTES = 40;
     /** The beginning of the error of a node whose version cannot search. */
     private static final String OLD = "ERR unknown subcommand";
     /**
@@ -79,6 +77,12 @@ final class Shards {
      */
     private record Part(SlotSet covered, Map<String, SlotSet> migrating, Frame found) {}
 
+    /** The number of shards that own slots; at least 1. */
+    int count() {
+        ClusterView now = view.get();
+        return now == null ? 1 : owners(now).size();
+    }
+
     /**
      * Returns the parts of the reply, which together cover all slots. Not for an event loop.
      *
@@ -87,34 +91,42 @@ final class Shards {
      * @throws CommandException if a node refuses the request, or if no node answers for some slot in time
      */
     List<Frame> ask(byte[][] request, String statistics, long timeoutMs, RowMemory memory) throws InterruptedException {
-        long endNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        try (ShardQuestion question = new ShardQuestion(request, statistics, endNanos(timeoutMs), memory)) {
+            return ask(question, timeoutMs);
+        }
+    }
+
+    private long endNanos(long timeoutMs) {
+        return clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+    }
+
+    private List<Frame> ask(ShardQuestion question, long timeoutMs) throws InterruptedException {
         List<Frame> found = new ArrayList<>();
         SlotSet missing = SlotSet.ALL;
         Map<String, SlotSet> migrating = new HashMap<>();
-        String refusal = "";
         int round = 0;
         while (!missing.isEmpty()) {
             if (round > 0) {
                 TimeUnit.MILLISECONDS.sleep(RETRY_MS);
             }
-            if (others.isClosed()) {
-                throw new CommandException(UNSERVED + ": this node stops");
+            ClusterView now = view.get();
+            if (others.isClosed() || now == null) {
+                throw new CommandException(others.isClosed() ? UNSERVED + ": this node stops" : UNSERVED);
             }
-            long leftMs = Math.ceilDiv(endNanos - clock.nanos(), TimeUnit.MILLISECONDS.toNanos(1));
-            if (leftMs <= 0) {
-                throw new CommandException(UNSERVED + ": no node has answered for the slots " + missing + refusal);
+            if (isOver(question)) {
+                throw unanswered(now, missing, timeoutMs, question);
             }
-            for (Part part : askOnce(request, statistics, missing, round++, (int) leftMs)) {
+            for (Part part : askOnce(now, question, missing, round++)) {
                 if (part.found instanceof Frame.ErrorFrame error) {
                     if (LATER.stream().noneMatch(error.text()::startsWith)) {
                         throw new CommandException(error.text());
                     }
-                    refusal = " (" + error.text() + ")";
+                    question.failed(error.text());
                     if (round > OLD_ROUNDS && error.text().startsWith(OLD)) {
-                        throw new CommandException(UNSERVED + ": a node of an older version, which cannot search, owns some of the slots " + missing);
+                        throw new CommandException(
+                                UNSERVED + ": a node of an older version, which cannot search, owns some of the slots " + missing);
                     }
                 } else if (!part.covered.isEmpty()) {
-                    memory.take(bytes(part.found));
                     found.add(part.found);
                     missing = missing.minus(part.covered);
                     part.migrating.forEach((target, slots) -> migrating.merge(target, slots, SlotSet::plus));
@@ -122,62 +134,67 @@ final class Shards {
             }
         }
         for (Map.Entry<String, SlotSet> each : migrating.entrySet()) {
-            Frame moved = askTarget(each.getKey(), new SlotQuestion(each.getValue(), true), request, statistics, endNanos);
-            memory.take(bytes(moved));
-            found.add(moved);
+            found.add(askTarget(each.getKey(), new SlotQuestion(each.getValue(), true), question));
         }
         return found;
     }
 
+    private boolean isOver(ShardQuestion question) {
+        return clock.nanos() - question.endNanos >= 0;
+    }
+
+    /** The error after the timeout. It is CLUSTERDOWN only if a node has failed: clients repeat a search that gets this error. */
+    private CommandException unanswered(ClusterView now, SlotSet missing, long timeoutMs, ShardQuestion question) {
+        boolean failed = owners(now).entrySet().stream()
+                .anyMatch(owner -> hasFailed(owner.getKey()) && !owner.getValue().and(missing).isEmpty());
+        return new CommandException((failed ? UNSERVED : SearchCall.TIMED_OUT) + ": no node has answered for the slots " + missing
+                + " within " + timeoutMs + " ms" + question.reason());
+    }
+
     /** Asks a node for the keys that have moved there already, although their slots have not. */
-    private Frame askTarget(String target, SlotQuestion wanted, byte[][] request, String statistics, long endNanos) throws InterruptedException {
+    private Frame askTarget(String target, SlotQuestion wanted, ShardQuestion question) throws InterruptedException {
         ClusterView now = view.get();
         NodeView node = now == null ? null : now.nodes().stream().filter(each -> each.id().toString().equals(target)).findFirst().orElse(null);
         if (now != null && node != null) {
-            List<Asked> asked = new ArrayList<>();
             Part part;
             if (node.id().equals(now.myself().id())) {
-                part = askMyself(request, statistics, wanted, endNanos);
+                part = askMyself(question, wanted);
             } else {
-                begin(node, request, statistics, wanted, asked);
-                Frame reply = asked.isEmpty() ? null : await(asked.getFirst(), endNanos);
+                Frame reply = askNode(node, question, wanted);
                 part = reply == null ? null : part(reply);
-                close(asked);
             }
-            if (part != null && part.covered.containsAll(wanted.slots()) && !part.found.isError()) {
+            if (part != null && part.found instanceof Frame.ErrorFrame error) {
+                if (LATER.stream().noneMatch(error.text()::startsWith)) {
+                    throw new CommandException(error.text());
+                }
+                question.failed(error.text());
+            } else if (part != null && part.covered.containsAll(wanted.slots())) {
                 return part.found;
             }
         }
-        throw new CommandException(UNSERVED + ": the slots " + wanted.slots() + " are moving");
+        throw new CommandException(
+                (isOver(question) ? SearchCall.TIMED_OUT : UNSERVED) + ": the slots " + wanted.slots() + " are moving" + question.reason());
     }
 
     /** Asks a single node. Returns null if it does not answer. */
-    @Nullable Frame askNode(NodeView node, byte[][] request, String note) {
+    @Nullable Frame askNode(NodeView node, byte[][] request, String note, RowMemory memory) {
+        try (ShardQuestion question = new ShardQuestion(request, note, endNanos(NODE_TIMEOUT_MS), memory)) {
+            return askNode(node, question, new SlotQuestion(SlotSet.EMPTY, false));
+        }
+    }
+
+    private @Nullable Frame askNode(NodeView node, ShardQuestion question, SlotQuestion wanted) {
         List<Asked> asked = new ArrayList<>();
-        begin(node, request, note, new SlotQuestion(SlotSet.EMPTY, false), asked);
         try {
-            return asked.isEmpty() ? null : await(asked.getFirst(), clock.nanos() + TimeUnit.MILLISECONDS.toNanos(NODE_TIMEOUT_MS));
+            begin(node, question, wanted, asked);
+            return asked.isEmpty() ? null : await(asked.getFirst(), question);
         } finally {
             close(asked);
         }
     }
 
-    /** The heap that a reply occupies, approximately. */
-    private static long bytes(Frame frame) {
-        return switch (frame) {
-            case Frame.Bulk text -> FRAME_BYTES + text.bytes().length;
-            case Frame.Array(var items) -> FRAME_BYTES + items.stream().mapToLong(Shards::bytes).sum();
-            default -> FRAME_BYTES;
-        };
-    }
-
     /** @param round if it is not the first one, replicas answer for primaries that have failed */
-    private List<Part> askOnce(byte[][] request, String statistics, SlotSet missing, int round, int timeoutMs) throws InterruptedException {
-        ClusterView now = view.get();
-        if (now == null) {
-            throw new CommandException(UNSERVED);
-        }
-        long endNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+    private List<Part> askOnce(ClusterView now, ShardQuestion question, SlotSet missing, int round) throws InterruptedException {
         List<Asked> asked = new ArrayList<>();
         List<Part> parts = new ArrayList<>();
         try {
@@ -194,17 +211,17 @@ final class Shards {
                 if (node.id().equals(now.myself().id())) {
                     mine = wanted;
                 } else {
-                    begin(node, request, statistics, new SlotQuestion(wanted, false), asked);
+                    begin(node, question, new SlotQuestion(wanted, false), asked);
                 }
             }
             if (!mine.isEmpty()) {
-                Part part = askMyself(request, statistics, new SlotQuestion(mine, false), endNanos);
+                Part part = askMyself(question, new SlotQuestion(mine, false));
                 if (part != null) {
                     parts.add(part);
                 }
             }
             for (Asked each : asked) {
-                Frame reply = await(each, endNanos);
+                Frame reply = await(each, question);
                 if (reply != null) {
                     parts.add(part(reply));
                 }
@@ -258,26 +275,23 @@ final class Shards {
         }
     }
 
-    private void begin(NodeView node, byte[][] request, String statistics, SlotQuestion wanted, List<Asked> asked) {
-        byte[][] whole = new byte[request.length + 4][];
-        whole[0] = bytes("CLUSTER");
-        whole[1] = bytes("SEARCH");
-        whole[2] = bytes(wanted.toString());
-        whole[3] = bytes(statistics);
-        System.arraycopy(request, 0, whole, 4, request.length);
+    private void begin(NodeView node, ShardQuestion question, SlotQuestion wanted, List<Asked> asked) {
         try {
             Asked one = new Asked(node, others.take(node));
             asked.add(one);
-            one.connection.begin(RequestEncoder.encode(whole));
-        } catch (IOException _) {
+            one.connection.guard(question::admit);
+            one.connection.begin(question.encode(wanted));
+        } catch (IOException failure) {
             // asked for again, perhaps at another node
+            question.failed(node.address() + ": " + failure.getMessage());
         }
     }
 
     /** Waits for a reply while the node may send one; null if it does not. */
-    private @Nullable Frame await(Asked asked, long endNanos) {
+    private @Nullable Frame await(Asked asked, ShardQuestion question) {
         try {
-            while (clock.nanos() - endNanos < 0) {
+            // a reply may have come while this node waited for another one
+            do {
                 Frame reply = asked.connection.poll(POLL_MS);
                 if (reply != null) {
                     asked.answered = true;
@@ -289,9 +303,11 @@ final class Shards {
                 if (present == null || hasFailed(present)) {
                     return null;
                 }
-            }
-        } catch (IOException _) {
+            } while (!isOver(question));
+        } catch (IOException failure) {
+            question.requireRoom();
             // asked for again, perhaps at another node
+            question.failed(asked.node.address() + ": " + failure.getMessage());
         }
         return null;
     }
@@ -311,22 +327,22 @@ final class Shards {
         return alive.isEmpty() ? primary : alive.get(round % alive.size());
     }
 
-    private @Nullable Part askMyself(byte[][] request, String statistics, SlotQuestion wanted, long endNanos) throws InterruptedException {
+    private @Nullable Part askMyself(ShardQuestion question, SlotQuestion wanted) throws InterruptedException {
         CompletableFuture<Frame> answer = new CompletableFuture<>();
-        Request own = InternalRequests.of(request);
+        Request own = InternalRequests.of(question.request);
         ConfirmedReads confirmed = reads.get();
         int term = confirmed.term();
         boolean waits = confirmed.applies(LocalSearches.deletes(own));
-        local.search(own, wanted, statistics, reply -> {
+        local.search(own, wanted, question.statistics, reply -> {
             try {
-                answer.complete(Frame.of(List.of(reply)));
+                answer.complete(decode(reply, question));
             } catch (RuntimeException | Error fault) {
                 answer.completeExceptionally(fault);
             }
         });
         try {
-            Part part = part(answer.get(Math.max(0, endNanos - clock.nanos()), TimeUnit.NANOSECONDS));
-            return !waits || confirmed.await(term, endNanos) ? part : null;
+            Part part = part(answer.get(Math.max(0, question.endNanos - clock.nanos()), TimeUnit.NANOSECONDS));
+            return !waits || confirmed.await(term, question.endNanos) ? part : null;
         } catch (TimeoutException _) {
             return null;
         } catch (ExecutionException fault) {
@@ -334,8 +350,15 @@ final class Shards {
         }
     }
 
-    private static byte[] bytes(String text) {
-        return text.getBytes(StandardCharsets.ISO_8859_1);
+    /** Releases the reply. */
+    private static Frame decode(ByteBuf reply, ShardQuestion question) {
+        try {
+            question.admit(reply);
+        } catch (CommandException full) {
+            reply.release();
+            return new Frame.ErrorFrame(full.text());
+        }
+        return Frame.of(List.of(reply));
     }
 
     private static Part part(Frame reply) {

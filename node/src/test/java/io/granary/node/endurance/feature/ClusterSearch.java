@@ -20,7 +20,7 @@ final class ClusterSearch implements Feature {
     private static final int KEYS = 100;
     private static final int COLOURS = 5;
     /** What a search may answer while a shard has no node that serves it. */
-    private static final List<String> UNAVAILABLE = List.of("CLUSTERDOWN", "LOADING", "MASTERDOWN", "UNCONFIRMED");
+    private static final List<String> UNAVAILABLE = List.of("CLUSTERDOWN", "LOADING", "MASTERDOWN", "UNCONFIRMED", "Timeout limit");
     private static final long PATIENCE_SECONDS = 30;
 
     @Override

@@ -237,6 +237,48 @@ class ClusterSearchTest {
         same("FT.HYBRID", "books", "SEARCH", "x", "VSIM", "@place", "$v", "PARAMS", "2", "v", "a");
     }
 
+    /** A page that ends after row 1,000 is chosen by keys, and then gets its fields. */
+    @Test
+    void deepPagesAreThoseOfASingleNode() {
+        fillWithDifferentScores();
+        String[] vector = {"PARAMS", "2", "v", "\0\0\0\0\0\0\0\0", "DIALECT", "2", "LIMIT", "190", "1000"};
+        same("FT.SEARCH", "books", "old", "WITHSCORES", "HIGHLIGHT", "SUMMARIZE", "LIMIT", "140", "1000");
+        same("FT.SEARCH", "books", "*", "SORTBY", "price", "DESC", "WITHSORTKEYS", "RETURN", "1", "town", "LIMIT", "7", "1000");
+        same(with(new String[] {"FT.SEARCH", "books", "*=>[KNN 200 @place $v AS far]"}, vector));
+        same(with(new String[] {"FT.SEARCH", "books", "*=>[KNN 200 @place $v AS far]", "SORTBY", "price"}, vector));
+        same(with(new String[] {"FT.AGGREGATE", "books", "*=>[KNN 200 @place $v AS far]", "LOAD", "4", "@far", "AS", "f", "@weight"},
+                vector));
+        same("FT.AGGREGATE", "books", "*", "LOAD", "6", "@weight", "@price", "@town", "AS", "t", "@__key", "SORTBY", "1", "@price",
+                "LIMIT", "9", "1000", "APPLY", "@price * 2", "AS", "twice");
+        same("FT.AGGREGATE", "books", "@weight:[0 20]", "LOAD", "*", "FILTER", "@weight > 17", "SORTBY", "1", "@price",
+                "LIMIT", "2", "1000");
+        same("FT.HYBRID", "books", "SEARCH", "old bridge", "VSIM", "@place", "$v", "PARAMS", "2", "v", "\0\0\0\0\0\0\0\0",
+                "LOAD", "3", "@__score", "@town", "@price", "SORTBY", "2", "@price", "DESC", "LIMIT", "4", "1000");
+        // a single node also reads these fields last, so compare with a shallow page
+        String[] load = {"FT.AGGREGATE", "books", "*", "LOAD", "2", "@weight", "@price", "SORTBY", "1", "@price", "LOAD", "*",
+            "LIMIT", "2"};
+        assertThat(reference.ask(with(load, "1000"))).isEqualTo(reference.ask(with(load, "900")));
+    }
+
+    /** Each shard is first asked only for its share of the rows before the page. */
+    @Test
+    void aDeepPageIsRightIfOneShardHasMostRowsBeforeIt() {
+        for (int i = KEYS; i < 1300; i++) {
+            both("HSET", (i < 900 ? "book:" : "book:{dear}") + i, "price", "" + i);
+        }
+        same("FT.SEARCH", "books", "*", "SORTBY", "price", "LIMIT", "995", "10");
+        same("FT.SEARCH", "books", "*", "SORTBY", "price", "DESC", "LIMIT", "995", "10");
+        same("FT.SEARCH", "books", "*", "SORTBY", "price", "NOCONTENT", "LIMIT", "1295", "10");
+    }
+
+    @Test
+    @Tag("soak")
+    void aSlowNodeCausesATimeoutAndNoFailure() {
+        assertThat(clients[1].ask("CLIENT", "PAUSE", "17000").text()).isEqualTo("OK");
+        assertThat(clients[0].ask("FT.SEARCH", "books", "*").text())
+                .startsWith("Timeout limit was reached: no node has answered for the slots ").endsWith("TIMEOUT gives a search more time");
+    }
+
     @Test
     void profilesAddTheDocumentsOfAllNodes() {
         same("FT.PROFILE", "books", "SEARCH", "QUERY", "@town:{oslo} (old | stone) -@price:[0 5]", "SORTBY", "price", "LIMIT", "0", "2");

@@ -1,0 +1,127 @@
+package io.granary.node.features.search;
+
+import io.granary.modules.search.AllShards;
+import io.granary.modules.search.ClusterStatistics;
+import io.granary.modules.search.MergedSearch;
+import io.granary.modules.search.NodeSearch;
+import io.granary.modules.search.rows.RowMemory;
+import io.granary.node.dispatch.InternalRequests;
+import io.granary.resp.Frame;
+import io.granary.resp.Request;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.keyspace.HeapShare;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** One request of a client, on behalf of which this node asks the {@link Shards}, perhaps several times. Not for an event loop. */
+final class ClientSearch implements AllShards {
+
+    private static final String ADVICE = ". The option TIMEOUT gives a search more time";
+
+    private final byte[][] arguments;
+    private final Request request;
+    private final BooleanSupplier connected;
+    private final Shards shards;
+    private final KnownStatistics known;
+    private final HeapShare share;
+
+    /** The statistics for scores; null before the first search. */
+    private @Nullable String sum;
+
+    /** @param connected whether the client is still there */
+    ClientSearch(byte[][] arguments, BooleanSupplier connected, Shards shards, KnownStatistics known, HeapShare share) {
+        this.arguments = arguments;
+        request = InternalRequests.of(arguments);
+        this.connected = connected;
+        this.shards = shards;
+        this.known = known;
+        this.share = share;
+    }
+
+    /** How long a node may take for a search: as TIMEOUT says, but not for ever. */
+    static long timeoutMs(Request request) {
+        int askedMs = MergedSearch.timeoutMs(request);
+        return askedMs == 0 ? Shards.NODE_TIMEOUT_MS : askedMs;
+    }
+
+    Request request() {
+        return request;
+    }
+
+    /** Another request of the same client. */
+    ClientSearch with(byte[][] other) {
+        return new ClientSearch(other, connected, shards, known, share);
+    }
+
+    @Override
+    public int count() {
+        return shards.count();
+    }
+
+    @Override
+    public HeapShare share() {
+        return share;
+    }
+
+    @Override
+    public List<Frame> search(List<String> options, RowMemory memory) {
+        if (sum == null) {
+            sum = statistics(memory);
+        }
+        return ask(Stream.concat(Arrays.stream(arguments), bytes(options)).toArray(byte[][]::new), sum, memory);
+    }
+
+    /** Asks for statistics if the reply depends on scores. So the number of shards does not change the order. */
+    private String statistics(RowMemory memory) {
+        String found = MergedSearch.isScored(request) ? known.find(arguments) : ClusterStatistics.NONE;
+        if (found == null) {
+            found = ClusterStatistics.sum(ask(arguments, NodeSearch.ASKED, memory));
+            if (ClusterStatistics.needHighest(request)) {
+                found = ClusterStatistics.withHighest(found, ask(arguments, NodeSearch.ASKED + found, memory));
+            }
+            known.put(arguments, found);
+        }
+        return found;
+    }
+
+    /** Sends the client's request as it is. */
+    List<Frame> ask(RowMemory memory) {
+        return ask(arguments, ClusterStatistics.NONE, memory);
+    }
+
+    @Override
+    public List<Frame> ask(List<String> other, RowMemory memory) {
+        return ask(bytes(other).toArray(byte[][]::new), ClusterStatistics.NONE, memory);
+    }
+
+    private static Stream<byte[]> bytes(List<String> words) {
+        return words.stream().map(word -> word.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    /** As on a single node, a search waits while an index reads the keys that were there before it, for example after a restart. */
+    private List<Frame> ask(byte[][] words, String statistics, RowMemory memory) {
+        long usedBefore = memory.used();
+        while (true) {
+            try {
+                return shards.ask(words, statistics, timeoutMs(request), memory);
+            } catch (CommandException failure) {
+                boolean timed = MergedSearch.timeoutMs(request) > 0;
+                if (failure.text().startsWith(SearchCall.TIMED_OUT)) {
+                    // with TIMEOUT, the error is that of Redis
+                    throw new CommandException(timed ? SearchCall.TIMED_OUT : failure.text() + ADVICE);
+                }
+                if (timed || !failure.text().equals(LocalSearches.STILL_READS) || !connected.getAsBoolean()) {
+                    throw failure;
+                }
+                memory.give(memory.used() - usedBefore);
+            } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+                throw new CommandException(SearchCall.TIMED_OUT);
+            }
+        }
+    }
+}

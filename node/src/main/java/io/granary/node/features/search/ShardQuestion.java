@@ -1,0 +1,93 @@
+package io.granary.node.features.search;
+
+import io.granary.modules.search.NodeSearch;
+import io.granary.modules.search.rows.RowMemory;
+import io.granary.resp.RequestEncoder;
+import io.granary.slots.command.CommandException;
+import io.netty.buffer.ByteBuf;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/** A request that {@link Shards} sends to nodes. The threads that get their replies take the heap for them before they decode them. */
+final class ShardQuestion implements AutoCloseable {
+
+    /** The heap for the objects of a decoded reply, for each of its lines. */
+    private static final int LINE_BYTES = 20;
+
+    private static final CommandException OVER = new CommandException(SearchCall.TIMED_OUT);
+
+    final byte[][] request;
+
+    /** For scores: see {@link NodeSearch#run}. */
+    final String statistics;
+
+    final long endNanos;
+
+    private final RowMemory memory;
+    private @Nullable CommandException refusal;
+
+    /** Why the latest node has given no result; empty if none has told. */
+    private String reason = "";
+
+    ShardQuestion(byte[][] request, String statistics, long endNanos, RowMemory memory) {
+        this.request = request;
+        this.statistics = statistics;
+        this.endNanos = endNanos;
+        this.memory = memory;
+    }
+
+    /** The request for another node. */
+    byte[] encode(SlotQuestion wanted) {
+        byte[][] head = {bytes("CLUSTER"), bytes("SEARCH"), bytes(wanted.toString()), bytes(statistics)};
+        byte[][] whole = new byte[head.length + request.length][];
+        System.arraycopy(head, 0, whole, 0, head.length);
+        System.arraycopy(request, 0, whole, head.length, request.length);
+        return RequestEncoder.encode(whole);
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    /** Takes the heap for a piece of a reply, or throws the error for the client. */
+    void admit(ByteBuf piece) {
+        long[] bytes = {piece.readableBytes()};
+        piece.forEachByte(each -> {
+            bytes[0] += each == '\r' ? LINE_BYTES : 0;
+            return true;
+        });
+        take(bytes[0]);
+    }
+
+    private synchronized void take(long bytes) {
+        requireRoom();
+        try {
+            memory.take(bytes);
+        } catch (CommandException full) {
+            refusal = full;
+            throw full;
+        }
+    }
+
+    /** Throws the error for the client if a reply has had no room. */
+    synchronized void requireRoom() {
+        if (refusal != null) {
+            throw refusal;
+        }
+    }
+
+    void failed(@Nullable String why) {
+        reason = " (" + why + ")";
+    }
+
+    /** The end of an error for the client. */
+    String reason() {
+        return reason;
+    }
+
+    /** From now on, the memory belongs to the thread that has asked. Late replies are refused. */
+    @Override
+    public synchronized void close() {
+        refusal = OVER;
+    }
+}
