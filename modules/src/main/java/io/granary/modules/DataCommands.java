@@ -2,6 +2,9 @@ package io.granary.modules;
 
 import io.granary.modules.bloom.BloomCommands;
 import io.granary.modules.bloom.BloomTransferCommands;
+import io.granary.modules.countmin.CountMinCommands;
+import io.granary.modules.cuckoo.CuckooCommands;
+import io.granary.modules.cuckoo.CuckooTransferCommands;
 import io.granary.modules.json.JsonArrayCommands;
 import io.granary.modules.json.JsonCommands;
 import io.granary.modules.json.JsonNumberCommands;
@@ -20,6 +23,9 @@ import io.granary.modules.search.SearchCommand;
 import io.granary.modules.search.SpellCheckCommand;
 import io.granary.modules.search.SynonymCommands;
 import io.granary.modules.search.suggestion.SuggestionCommands;
+import io.granary.modules.tdigest.TDigestCommands;
+import io.granary.modules.tdigest.TDigestReadCommands;
+import io.granary.modules.topk.TopKCommands;
 import io.granary.modules.vector.LoadChunkCommand;
 import io.granary.modules.vector.SimilarityCommand;
 import io.granary.modules.vector.VectorCommands;
@@ -43,6 +49,12 @@ public final class DataCommands {
             JsonObjectCommands.TABLE,
             BloomCommands.TABLE,
             BloomTransferCommands.TABLE,
+            CuckooCommands.TABLE,
+            CuckooTransferCommands.TABLE,
+            CountMinCommands.TABLE,
+            TopKCommands.TABLE,
+            TDigestCommands.TABLE,
+            TDigestReadCommands.TABLE,
             VectorCommands.TABLE,
             VectorReadCommands.TABLE,
             VectorNameCommands.TABLE,

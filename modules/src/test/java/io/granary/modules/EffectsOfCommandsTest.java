@@ -361,6 +361,22 @@ class EffectsOfCommandsTest {
             ZUNIONSTORE u 2 x z            -> MULTI; ZREM x a; ZREM x b; ZUNIONSTORE u 2 x z; EXEC
             """;
 
+    private static final String SKETCHES = """
+            CF.RESERVE c 2 BUCKETSIZE 1 EXPANSION 0 -> CF.RESERVE c 2 BUCKETSIZE 1 EXPANSION 0
+            CF.INSERT c ITEMS a b c d      -> CF.INSERT c ITEMS a b c d
+            CF.ADD c e                     ->
+            CF.ADDNX c a                   ->
+            CF.DEL c none                  ->
+            CF.DEL c a                     -> CF.DEL c a
+            CF.COMPACT c                   -> CF.COMPACT c
+            CMS.INITBYPROB m 0.1 0.1       -> CMS.INITBYPROB m 0.1 0.1
+            CMS.INCRBY m a 4294967296      -> CMS.INCRBY m a 4294967296
+            CMS.MERGE m 2 m m              ->
+            TOPK.RESERVE k 1               -> TOPK.RESERVE k 1
+            TOPK.INCRBY k a 1 b x c 1      -> TOPK.INCRBY k a 1
+            TOPK.INCRBY k b x              ->
+            """;
+
     private static final String BLOOM_FILTERS = """
             BF.RESERVE b 0.01 100          -> BF.RESERVE b 0.01 100
             BF.RESERVE b 0.01 100          ->
@@ -519,6 +535,11 @@ class EffectsOfCommandsTest {
     @TestFactory
     Stream<DynamicTest> ofBloomFilters() {
         return inTurn(BLOOM_FILTERS);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> ofSketches() {
+        return inTurn(SKETCHES);
     }
 
     @TestFactory

@@ -8,6 +8,7 @@ import static io.granary.slots.command.KeyFlag.INSERT;
 import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.RW;
 
+import io.granary.modules.sketch.ChunkedKind;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
@@ -15,12 +16,16 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.List;
 
 /** The commands that create Bloom filters, add items to them, and look for items. */
 public final class BloomCommands {
+
+    public static final ValueKind KIND = new ChunkedKind(ValueType.BLOOM, FeatureLevel.RELEASE_3, ChainHeader::new, "BF.LOADCHUNK");
 
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.BLOOM,

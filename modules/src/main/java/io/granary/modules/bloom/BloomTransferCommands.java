@@ -9,6 +9,8 @@ import static io.granary.slots.command.KeyFlag.RO;
 import static io.granary.slots.command.KeyFlag.RW;
 import static io.granary.slots.command.KeyFlag.UPDATE;
 
+import io.granary.modules.sketch.ChunkedKind;
+import io.granary.modules.sketch.SketchValue;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
@@ -17,7 +19,6 @@ import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
-import io.granary.slots.packed.NativeBytes;
 import java.util.List;
 
 /** The commands that describe Bloom filters, and those that copy them chunk by chunk. */
@@ -43,11 +44,6 @@ public final class BloomTransferCommands {
                 .flags(WRITE, DENYOOM)
                 .keys(RW, UPDATE)
                 .since(FeatureLevel.RELEASE_3));
-
-    /** The longest chunk that BF.SCANDUMP returns. */
-    private static final long CHUNK_BYTES_MAX = 16L << 20;
-
-    private static final int CHUNK_BUFFER = 1;
 
     /** What Redis's data structures need for a chain and for each of its filters. BF.INFO adds this to the size. */
     private static final long CHAIN_BYTES_IN_REDIS = 32;
@@ -133,26 +129,16 @@ public final class BloomTransferCommands {
         return capacity;
     }
 
-    // -- BF.SCANDUMP and BF.LOADCHUNK: the header has iterator 1; that of other chunks is the position after them, plus 1
+    // -- BF.SCANDUMP and BF.LOADCHUNK
 
     private static void scandump(SlotCall call) {
         BloomValue value = BloomValue.of(call, call.lookupRead(1));
-        ChainHeader header = value.header();
         long iterator = Arguments.integer(call.request(), 2, ITERATOR_OF_SCANDUMP);
         call.reply().array(2);
-        if (iterator == 0) {
-            call.reply().integer(1);
-            call.reply().bulk(header.bytes().segment(), 0, header.length());
-            return;
+        if (!ChunkedKind.replyChunk(call, value.bytes(), value.header(), iterator)) {
+            call.reply().integer(0);
+            call.reply().bulk("");
         }
-        long position = iterator - 1;
-        long length = position < 0 ? 0 : Math.min(CHUNK_BYTES_MAX, header.leftInFilter(position));
-        NativeBytes chunk = call.buffer(CHUNK_BUFFER);
-        if (length > 0) {
-            value.read(header.length() + position, chunk.resize(length), 0, length);
-        }
-        call.reply().integer(length == 0 ? 0 : iterator + length);
-        call.reply().bulk(chunk.segment(), 0, length);
     }
 
     private static void loadchunk(SlotCall call) {
@@ -169,11 +155,9 @@ public final class BloomTransferCommands {
     }
 
     private static void begin(SlotCall call) {
-        Request request = call.request();
         ChainHeader header = BloomValue.newHeader(call);
-        header.bytes().append(request.bytes(), request.offset(3), request.length(3));
-        if (header.missing() != 0 || header.length() != request.length(3) || !header.isValid()) {
-            throw BloomValue.BAD_DATA;
+        if (!header.read(call.request(), 3) || !header.isValid()) {
+            throw SketchValue.BAD_DATA;
         }
         BloomValue.create(call, header);
     }
@@ -182,16 +166,16 @@ public final class BloomTransferCommands {
         Request request = call.request();
         int length = request.length(3);
         if (iterator <= 0 || iterator < length) {
-            throw BloomValue.BAD_DATA;
+            throw SketchValue.BAD_DATA;
         }
         long position = iterator - length - 1;
-        long left = position < 0 ? 0 : value.header().leftInFilter(position);
+        long left = value.header().leftInBlock(position);
         if (left == 0) {
             throw new CommandException("ERR invalid offset - no link found");
         }
         if (length > left) {
             throw new CommandException("ERR invalid chunk - Too big for current filter");
         }
-        value.write(value.header().length() + position, request.bytes(), request.offset(3), length);
+        value.bytes().write(value.header().length() + position, request.bytes(), request.offset(3), length);
     }
 }

@@ -1,11 +1,9 @@
 package io.granary.modules.bloom;
 
 import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
-import static io.granary.slots.memory.Layouts.LONG;
 
+import io.granary.modules.sketch.Header;
 import io.granary.slots.packed.NativeBytes;
-import java.lang.foreign.MemorySegment;
 
 /**
  * The first part of a value: it describes a chain of Bloom filters. The bits of all filters follow it.
@@ -23,7 +21,7 @@ import java.lang.foreign.MemorySegment;
  *
  * <p>These are the bytes that BF.SCANDUMP returns first. Source: sb.c and bloom.c of RedisBloom.
  */
-public final class ChainHeader {
+public final class ChainHeader extends Header {
 
     /** The option of all new chains: a filter has exactly as many bits as it needs. Without it, the number is a power of two. */
     static final int EXACT = 1;
@@ -33,12 +31,6 @@ public final class ChainHeader {
 
     /** The chain does not get a second filter. */
     static final int FIXED = 8;
-
-    /**
-     * The longest value. With this limit, every way between two servers can carry it: the length of a string in an RDB and of an
-     * argument has 31 bits, and DUMP adds the fields of the header.
-     */
-    public static final long BYTES_MAX = Integer.MAX_VALUE - (1L << 20);
 
     /** No chain has more filters, because each has half the error rate of the one before, and this must not become 0. */
     private static final int FILTERS_MAX = 1075;
@@ -69,74 +61,32 @@ public final class ChainHeader {
     /** More bits than any filter may have. */
     private static final double BITS_LIMIT = 1L << 60;
 
-    private final NativeBytes bytes;
-
-    /** @param bytes contains the header or a part of it; more bytes may follow the header */
     public ChainHeader(NativeBytes bytes) {
-        this.bytes = bytes;
-    }
-
-    /** Copies a part of a value. */
-    @FunctionalInterface
-    interface Source {
-
-        void read(long position, MemorySegment into, long offset, long length);
+        super(bytes);
     }
 
     // -- the whole
 
-    /** Reads as much of the header as a value of {@code length} bytes has. Then {@link #missing} tells whether this is all. */
-    ChainHeader read(Source value, long length) {
-        bytes.clear();
-        for (long missing = missing(); missing > 0 && bytes.length() + missing <= length; missing = missing()) {
-            long at = bytes.length();
-            value.read(at, bytes.resize(at + missing), at, missing);
-        }
-        return this;
-    }
-
-    /**
-     * The number of bytes that must be known before the next call can tell more. It is 0 if the header is complete, and negative
-     * if there can be no such header.
-     */
+    @Override
     public long missing() {
         if (bytes.length() < CHAIN_BYTES) {
             return CHAIN_BYTES - bytes.length();
         }
-        return filters() < 1 || filters() > FILTERS_MAX ? -1 : Math.max(0, length() - bytes.length());
+        return filters() < 1 || filters() > FILTERS_MAX ? -1 : super.missing();
     }
 
-    /** The length of the header. */
+    @Override
     public long length() {
         return CHAIN_BYTES + (long) filters() * FILTER_BYTES;
     }
 
-    /** The length of the value: the header and the bits of all filters. */
-    public long valueLength() {
-        long length = length();
-        for (int i = 0; i < filters(); i++) {
-            length += filterLength(i);
-        }
-        return length;
+    /** Each filter is a block. */
+    @Override
+    public int blocks() {
+        return filters();
     }
 
-    /**
-     * The number of bytes from a position to the end of the filter there. Positions count the bits of all filters, without the
-     * header. The result is 0 after the last filter.
-     */
-    public long leftInFilter(long position) {
-        long end = 0;
-        for (int i = 0; i < filters() && end <= position; i++) {
-            end += filterLength(i);
-        }
-        return Math.max(0, end - position);
-    }
-
-    NativeBytes bytes() {
-        return bytes;
-    }
-
-    /** Whether a complete header describes filters that can exist. Then no length is negative or above {@link #BYTES_MAX}. */
+    @Override
     public boolean isValid() {
         long items = 0;
         long length = length();
@@ -145,13 +95,13 @@ public final class ChainHeader {
                 return false;
             }
             items += items(i);
-            length += filterLength(i);
+            length += blockLength(i);
         }
         return (options() & ~(EXACT | LONG_HASHES | FIXED)) == 0 && items == items() && length <= BYTES_MAX;
     }
 
     private boolean isValid(int filter) {
-        long length = filterLength(filter);
+        long length = blockLength(filter);
         int exponent = exponent(filter);
         int hashes = hashes(filter);
         return error(filter) > 0 && error(filter) < 1 && capacity(filter) >= 0 && items(filter) >= 0
@@ -169,10 +119,10 @@ public final class ChainHeader {
     /** Begins a chain. Its filters must follow. */
     public void begin(long items, int filters, int options, int expansion) {
         bytes.resize(CHAIN_BYTES);
-        bytes.segment().set(LONG, ITEMS, items);
-        bytes.segment().set(INT, FILTERS, filters);
-        bytes.segment().set(INT, OPTIONS, options);
-        bytes.segment().set(INT, EXPANSION, expansion);
+        setLong(ITEMS, items);
+        setInt(FILTERS, filters);
+        setInt(OPTIONS, options);
+        setInt(EXPANSION, expansion);
         if (filters > 0 && filters <= FILTERS_MAX) {
             bytes.resize(length());
         }
@@ -181,13 +131,13 @@ public final class ChainHeader {
     /** Describes a filter. */
     public void filter(int filter, long capacity, double error, int hashes, double bitsPerItem, long bits, int exponent) {
         long at = at(filter);
-        bytes.segment().set(LONG, at + FILTER_LENGTH, bits / Byte.SIZE);
-        bytes.segment().set(LONG, at + FILTER_BITS, bits);
-        bytes.segment().set(LONG, at + FILTER_ITEMS, 0);
-        bytes.segment().set(LONG, at + FILTER_ERROR, Double.doubleToRawLongBits(error));
-        bytes.segment().set(LONG, at + FILTER_ITEM_BITS, Double.doubleToRawLongBits(bitsPerItem));
-        bytes.segment().set(INT, at + FILTER_HASHES, hashes);
-        bytes.segment().set(LONG, at + FILTER_CAPACITY, capacity);
+        setLong(at + FILTER_LENGTH, bits / Byte.SIZE);
+        setLong(at + FILTER_BITS, bits);
+        setLong(at + FILTER_ITEMS, 0);
+        setDouble(at + FILTER_ERROR, error);
+        setDouble(at + FILTER_ITEM_BITS, bitsPerItem);
+        setInt(at + FILTER_HASHES, hashes);
+        setLong(at + FILTER_CAPACITY, capacity);
         bytes.segment().set(BYTE, at + FILTER_EXPONENT, (byte) exponent);
     }
 
@@ -207,7 +157,7 @@ public final class ChainHeader {
             room += (long) ((long) (bits - needed) / bitsPerItem);
         }
         int filter = filters();
-        bytes.segment().set(INT, FILTERS, filter + 1);
+        setInt(FILTERS, filter + 1);
         bytes.resize(length());
         long words = (bits + Long.SIZE - 1) / Long.SIZE;
         filter(filter, room, error, hashesFor(bitsPerItem), bitsPerItem, words * Long.SIZE, exponent);
@@ -224,18 +174,18 @@ public final class ChainHeader {
 
     /** Removes the newest filter. */
     void shrink() {
-        bytes.segment().set(INT, FILTERS, filters() - 1);
+        setInt(FILTERS, filters() - 1);
         bytes.resize(length());
     }
 
     /** Sets the number of items in a filter. */
     public void items(int filter, long items) {
-        bytes.segment().set(LONG, itemsAt(filter), items);
+        setLong(at(filter) + FILTER_ITEMS, items);
     }
 
     /** Counts a new item in the newest filter. */
     void count() {
-        bytes.segment().set(LONG, ITEMS, items() + 1);
+        setLong(ITEMS, items() + 1);
         items(newest(), items(newest()) + 1);
     }
 
@@ -243,20 +193,20 @@ public final class ChainHeader {
 
     /** The number of items in all filters. An item that seemed to be there already does not count. */
     public long items() {
-        return bytes.segment().get(LONG, ITEMS);
+        return getLong(ITEMS);
     }
 
     public int filters() {
-        return bytes.segment().get(INT, FILTERS);
+        return getInt(FILTERS);
     }
 
     public int options() {
-        return bytes.segment().get(INT, OPTIONS);
+        return getInt(OPTIONS);
     }
 
     /** How many times as many items as the filter before it a new filter has room for. */
     public int expansion() {
-        return bytes.segment().get(INT, EXPANSION);
+        return getInt(EXPANSION);
     }
 
     boolean isFixed() {
@@ -267,24 +217,19 @@ public final class ChainHeader {
         return filters() - 1;
     }
 
-    /** Where the header has the number of items of a filter. */
-    long itemsAt(int filter) {
-        return at(filter) + FILTER_ITEMS;
-    }
-
     // -- one filter; the oldest is number 0
 
     private static long at(int filter) {
         return CHAIN_BYTES + (long) filter * FILTER_BYTES;
     }
 
-    /** The number of bytes with the bits of a filter. */
-    public long filterLength(int filter) {
-        return bytes.segment().get(LONG, at(filter) + FILTER_LENGTH);
+    @Override
+    public long blockLength(int filter) {
+        return getLong(at(filter) + FILTER_LENGTH);
     }
 
     public long bits(int filter) {
-        return bytes.segment().get(LONG, at(filter) + FILTER_BITS);
+        return getLong(at(filter) + FILTER_BITS);
     }
 
     /** The number of bits that items can set. */
@@ -294,24 +239,24 @@ public final class ChainHeader {
     }
 
     public long items(int filter) {
-        return bytes.segment().get(LONG, itemsAt(filter));
+        return getLong(at(filter) + FILTER_ITEMS);
     }
 
     public double error(int filter) {
-        return Double.longBitsToDouble(bytes.segment().get(LONG, at(filter) + FILTER_ERROR));
+        return getDouble(at(filter) + FILTER_ERROR);
     }
 
     public double bitsPerItem(int filter) {
-        return Double.longBitsToDouble(bytes.segment().get(LONG, at(filter) + FILTER_ITEM_BITS));
+        return getDouble(at(filter) + FILTER_ITEM_BITS);
     }
 
     /** The number of bits that each item sets. */
     public int hashes(int filter) {
-        return bytes.segment().get(INT, at(filter) + FILTER_HASHES);
+        return getInt(at(filter) + FILTER_HASHES);
     }
 
     public long capacity(int filter) {
-        return bytes.segment().get(LONG, at(filter) + FILTER_CAPACITY);
+        return getLong(at(filter) + FILTER_CAPACITY);
     }
 
     /** The binary logarithm of {@link #usedBits}; 0 if this number is no power of two. */

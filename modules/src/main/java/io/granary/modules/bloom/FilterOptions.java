@@ -1,5 +1,6 @@
 package io.granary.modules.bloom;
 
+import io.granary.modules.sketch.SketchCommands;
 import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
@@ -81,22 +82,12 @@ final class FilterOptions {
         if (options.capacity < 1 || options.capacity > CAPACITY_MAX) {
             throw Errors.err("capacity must be in the range [1, " + CAPACITY_MAX + "]");
         }
-        options.fixed = find(call, "NONSCALING") > 0;
-        int word = find(call, "EXPANSION");
+        options.fixed = SketchCommands.find(call, 4, "NONSCALING") > 0;
+        int word = SketchCommands.find(call, 4, "EXPANSION");
         if (word > 0) {
             options.readExpansion(call, word + 1);
         }
         return options;
-    }
-
-    /** The position of an option, or 0. */
-    private static int find(SlotCall call, String word) {
-        for (int i = 4; i < call.argc(); i++) {
-            if (call.is(i, word)) {
-                return i;
-            }
-        }
-        return 0;
     }
 
     private void readExpansion(SlotCall call, int argument) {
@@ -130,10 +121,10 @@ final class FilterOptions {
 
     /** Reads an option. Returns the position after it. */
     private int readOption(SlotCall call, int word) {
-        switch (letter(call, word, 0)) {
+        switch (SketchCommands.letter(call, word, 0)) {
             case 'i' -> items = word + 1;
             case 'n' -> {
-                if (letter(call, word, 2) == 'c') {
+                if (SketchCommands.letter(call, word, 2) == 'c') {
                     creating = false;
                 } else {
                     fixed = true;
@@ -153,12 +144,12 @@ final class FilterOptions {
 
     private void readNumber(SlotCall call, int word) {
         Request request = call.request();
-        if (letter(call, word, 0) == 'c') {
+        if (SketchCommands.letter(call, word, 0) == 'c') {
             capacity = Arguments.integer(request, word + 1, BAD_CAPACITY_OF_INSERT);
             if (capacity < 1 || capacity > CAPACITY_MAX) {
                 throw BAD_CAPACITY_OF_INSERT;
             }
-        } else if (letter(call, word, 1) == 'r') {
+        } else if (SketchCommands.letter(call, word, 1) == 'r') {
             double rate = Arguments.decimal(request, word + 1, BAD_ERROR_OF_INSERT);
             if (!isRate(rate)) {
                 throw BAD_ERROR_OF_INSERT;
@@ -170,11 +161,5 @@ final class FilterOptions {
                 throw BAD_EXPANSION_OF_INSERT;
             }
         }
-    }
-
-    /** A letter of an argument in lower case; 0 after its end. */
-    private static char letter(SlotCall call, int argument, int index) {
-        String start = call.request().toText(argument, index + 1);
-        return index < start.length() ? Character.toLowerCase(start.charAt(index)) : 0;
     }
 }

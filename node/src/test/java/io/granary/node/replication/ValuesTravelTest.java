@@ -41,6 +41,7 @@ class ValuesTravelTest {
     private static void fillTypesOfRedis8(Connection connection, String prefix, Kind... servers) {
         if (!List.of(servers).contains(Kind.REDIS)) {
             SampleValues.fillTypesOfRedis8(connection, prefix);
+            SampleValues.fillSketches(connection, prefix);
         }
     }
 

@@ -21,7 +21,11 @@ final class ValueFormats {
             new VectorSetFormat(),
             new TemplateHashFormat(),
             new PathHashFormat(),
-            new BitmapFormat());
+            new BitmapFormat(),
+            new CuckooFormat(),
+            new CountMinFormat(),
+            new TopKFormat(),
+            new TDigestFormat());
 
     private ValueFormats() {}
 

@@ -9,8 +9,8 @@ public enum AclCategory {
     BLOCKING, DANGEROUS, CONNECTION, TRANSACTION, SCRIPTING,
     /** The commands of Redis's JSON module. */
     JSON,
-    /** The commands for Bloom filters of Redis's module for probabilistic types. */
-    BLOOM,
+    /** The commands of Redis's module for probabilistic types. */
+    BLOOM, CUCKOO, CMS, TOPK, TDIGEST,
     /** The commands for arrays of Redis 8.8. */
     ARRAY,
     /** The commands for vector sets. */

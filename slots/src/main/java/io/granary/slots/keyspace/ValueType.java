@@ -18,11 +18,14 @@ public enum ValueType {
     /** A type of Valkey 9.2. */
     PATH_HASH(10, "pathhash"),
     /** A compressed bitmap. Other bitmaps are strings. */
-    BITMAP(11, "bitmap");
+    BITMAP(11, "bitmap"),
+    /** In Redis, these four are values of a module. They take the last codes: a further type needs one of the free encodings, too. */
+    CUCKOO(12, "MBbloomCF"),
+    COUNT_MIN(13, "CMSk-TYPE"),
+    TOP_K(14, "TopK-TYPE"),
+    T_DIGEST(15, "TDIS-TYPE");
 
-    private static final ValueType[] BY_CODE = {
-        STRING, LIST, SET, SORTED_SET, HASH, JSON, STREAM, BLOOM, ARRAY, VECTOR_SET, PATH_HASH, BITMAP
-    };
+    private static final ValueType[] BY_CODE = values();
 
     /** The number of the type in a record; it has four bits. */
     public final int code;

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -101,6 +102,14 @@ public final class SampleValues {
         for (String limited : List.of("set:expiring:large", "set:expiring:short", "sortedset:expiring:large")) {
             assertThat(connection.ask("LIMIT", prefix + limited, "MAXLEN", "9999").text()).isEqualTo("OK");
         }
+    }
+
+    /** Creates Cuckoo filters, Count-Min sketches, Top-K lists and t-digests. The last release does not have these types. */
+    public static void fillSketches(Connection connection, String prefix) {
+        send(connection, prefix, requests("/sample-sketches.txt"));
+        Frame reply = connection.ask(CommandLine.split("TDIGEST.ADD " + prefix + "tdigest:large "
+                + IntStream.range(0, LARGE).mapToObj(Integer::toString).collect(Collectors.joining(" "))));
+        assertThat(reply.text()).isEqualTo("OK");
     }
 
     private static void send(Connection connection, String prefix, List<List<byte[]>> samples) {

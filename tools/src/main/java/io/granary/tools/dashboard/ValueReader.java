@@ -50,11 +50,11 @@ final class ValueReader {
             case "vectorset" -> vectors();
             case "pathhash" -> paths();
             case "MBbloom--" -> figures("BF.INFO");
-            // types of Redis 8, which a cluster of Redis may have
             case "MBbloomCF" -> figures("CF.INFO");
             case "CMSk-TYPE" -> figures("CMS.INFO");
             case "TopK-TYPE" -> figures("TOPK.INFO");
             case "TDIS-TYPE" -> figures("TDIGEST.INFO");
+            // a cluster of Redis may have this type
             case "TSDB-TYPE" -> figures("TS.INFO");
             default -> Part.text(-1, "The dashboard cannot show values of the type " + type + ".", 0);
         };

@@ -90,6 +90,10 @@ class KeysTest {
         write("XADD", "stream", "1-1", "field", "value", "other", "x");
         write("JSON.SET", "document", "$", "{\"a\":\"é\"}");
         write("BF.ADD", "bloom", "a");
+        write("CF.ADD", "cuckoo", "a");
+        write("CMS.INITBYDIM", "counts", 5, 2);
+        write("TOPK.RESERVE", "top", 3);
+        write("TDIGEST.CREATE", "digest");
         write("ARSET", "array", 3, "a", "b");
         write("VADD", "vectors", "VALUES", 2, 1, 0, "a\tb", "SETATTR", "{\"a\":1}");
         write("PHSET", "paths", "/a/b", "FIELDS", 2, "f", "1", "g", "2");
@@ -105,6 +109,10 @@ class KeysTest {
         assertThat(row(view("hash", ""), 0)).containsExactly("field", "value");
         assertThat(row(view("stream", ""), 0)).containsExactly("1-1", "field: value\nother: x");
         assertThat(row(view("bloom", ""), 3)).containsExactly("Number of items inserted", "1");
+        assertThat(row(view("cuckoo", ""), 3)).containsExactly("Number of items inserted", "1");
+        assertThat(row(view("counts", ""), 0)).containsExactly("width", "5");
+        assertThat(row(view("top", ""), 3)).containsExactly("decay", "0.9");
+        assertThat(row(view("digest", ""), 0)).containsExactly("Compression", "100");
         assertThat(row(view("array", ""), 1)).containsExactly("4", "b");
         assertThat(row(view("vectors", ""), 0)).containsExactly("a\\tb", "{\"a\":1}");
         assertThat(row(view("paths", ""), 0)).containsExactly("/a/b", "f: 1\ng: 2");

@@ -73,6 +73,7 @@ class EveryValueInBackupTest extends EmbeddedStories {
             assertThat(connection.ask("SELECT", Integer.toString(database)).text()).isEqualTo("OK");
             SampleValues.fill(connection, "");
             SampleValues.fillTypesOfRedis8(connection, "");
+            SampleValues.fillSketches(connection, "");
         }
     }
 

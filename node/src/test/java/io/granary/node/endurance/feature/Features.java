@@ -33,6 +33,7 @@ public final class Features {
                 new Search(standalonePort),
                 new ShardChannels(),
                 new SharedState(),
+                new Sketches(),
                 new Sources(),
                 new StandaloneChannels(standalonePort),
                 new StandalonePort(standalonePort),

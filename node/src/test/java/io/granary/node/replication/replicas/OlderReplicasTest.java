@@ -36,6 +36,7 @@ class OlderReplicasTest {
                 assertThat(client.ask(NEW_COMMAND).text()).matches(
                         "ERR This command needs feature level \\d+, but replica 127.0.0.1:4711 has level 0. "
                                 + "Upgrade all replicas of this master first");
+                assertThat(client.ask("CF.ADD", "filter", "item").text()).startsWith("ERR This command needs feature level 17");
                 assertThat(client.ask("XADD", "stream", "1-0", "field", "value").text()).isEqualTo("1-0");
             }
         }
