@@ -5,6 +5,7 @@ import io.granary.node.changes.FieldRemovals;
 import io.granary.node.changes.ImplicitDeletes;
 import io.granary.node.changes.UnitLog;
 import io.granary.node.client.ClientRegistry;
+import io.granary.node.condition.ActiveDefrag;
 import io.granary.node.condition.MemoryGuard;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.ReplicaExpiries;
@@ -23,9 +24,9 @@ import io.granary.slots.types.ExpiredElements;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The regular work of a node on one of its event loops: removes expired keys, evicts keys, frees memory, ends pauses, closes idle
- * clients, starts due snapshots and samples rates. Each run is short, because the clients of that event loop wait for it. It runs ten
- * times a second while there is something to do ({@link #isUrgent}).
+ * The regular work of a node on one of its event loops: removes expired keys, evicts keys, frees and compacts memory, ends pauses,
+ * closes idle clients, starts due snapshots and samples rates. Each run is short, because the clients of that event loop wait for it. It
+ * runs ten times a second while there is something to do ({@link #isUrgent}).
  */
 final class Housekeeping {
 
@@ -47,6 +48,7 @@ final class Housekeeping {
     private final ExpiredElements fields;
     private final NodeCondition condition;
     private final MemoryGuard memoryGuard;
+    private final ActiveDefrag defrag;
     private final ClientRegistry registry;
     private final Saves saves;
     private final Rates rates;
@@ -58,6 +60,8 @@ final class Housekeeping {
     private final Faults faults;
     /** Whether the last run had too little time to expire and free everything, and the next run is already scheduled. */
     private boolean goesOn;
+    /** Whether the next slice of compaction is already scheduled. */
+    private boolean compacts;
 
     Housekeeping(Parts node, Rates rates, EventLoops loops, ReplicaExpiries replicaExpiries, BlockedRequests blocked) {
         Configuration configuration = node.base().configuration();
@@ -67,6 +71,7 @@ final class Housekeeping {
         expiry = node.storage().expiry();
         condition = node.base().condition();
         memoryGuard = node.storage().memoryGuard();
+        defrag = node.storage().defrag();
         registry = node.clients().registry();
         saves = node.copies().persistence().saves();
         this.rates = rates;
@@ -121,7 +126,18 @@ final class Housekeeping {
                 expireAndReclaim();
             }
         }
+        if (!compacts) {
+            compact();
+        }
         loops.announceChanges();
+    }
+
+    private void compact() {
+        long pauseNanos = defrag.work();
+        compacts = pauseNanos != ActiveDefrag.IDLE;
+        if (compacts) {
+            loops.afterNanos(pauseNanos, this::compact);
+        }
     }
 
     private void closeClients() {

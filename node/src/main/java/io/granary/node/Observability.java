@@ -81,7 +81,7 @@ final class Observability {
         waits = new WaitProbe(loops, base.clock());
         memory = new MemoryFigures(
                 storage.keyspace(), storage.memory(), clients.registry(), storage.history(),
-                base.configuration().number("repl-backlog-size"), rates);
+                base.configuration().number("repl-backlog-size"), rates, storage.defrag());
         StandaloneSection standalone = new StandaloneSection(
                 entrances, storage.keyspace(), clients.registry(), base.configuration().text("standalone-port"),
                 base.configuration().text("standalone-tls-port"));
@@ -116,7 +116,7 @@ final class Observability {
                 new StatsSection(
                         statistics, rates, keyspace.stats(), keyspace::blessedKeys, clients.registry(), copies.replicas(),
                         copies.replication()::streamErrors, services.replicaExpiries()::size,
-                        clients.channels().of(server), clients.tracking(), base.faults(), scripts),
+                        clients.channels().of(server), clients.tracking(), base.faults(), scripts, storage.defrag()),
                 new ReplicationSection(
                         copies.replication(), copies.replicas(), copies.failover(), configuration.number("repl-backlog-size")),
                 new CpuSection(),
@@ -195,6 +195,7 @@ final class Observability {
         statistics.reset();
         storage.keyspace().stats().reset();
         storage.memoryGuard().groups().resetCounts();
+        storage.defrag().resetCounts();
         clients.registry().resetCounts();
         copies.replicas().counts().reset();
         copies.replication().forgetStreamErrors();

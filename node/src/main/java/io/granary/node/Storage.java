@@ -1,6 +1,7 @@
 package io.granary.node;
 
 import io.granary.node.changes.Propagation;
+import io.granary.node.condition.ActiveDefrag;
 import io.granary.node.condition.MemoryAdvice;
 import io.granary.node.condition.MemoryGuard;
 import io.granary.node.condition.PauseBarrier;
@@ -28,12 +29,13 @@ import org.jspecify.annotations.Nullable;
  * @param history the replication log
  * @param propagation where changes are told: to the log, and to moves of slots
  * @param memoryGuard keeps the data below its limits
+ * @param defrag gives back memory that the data no longer need
  * @param pauseBarrier waits for the writes that began before a pause
  * @param sourceVersion the highest version of a change for a source that the data or the log have had
  */
 record Storage(
         NativeMemory memory, Keyspace keyspace, ActiveExpiry expiry, ReplicationLog history, Propagation propagation, MemoryGuard memoryGuard,
-        PauseBarrier pauseBarrier, AtomicLong sourceVersion) implements AutoCloseable {
+        ActiveDefrag defrag, PauseBarrier pauseBarrier, AtomicLong sourceVersion) implements AutoCloseable {
 
     /** Stripes of locks in a cluster: many more than there are cores, so that two loops seldom want the same. */
     private static final int STRIPES = 1024;
@@ -62,9 +64,11 @@ record Storage(
         history.onActivity(propagation::historyChanged);
         MemoryGuard memoryGuard = new MemoryGuard(
                 keyspace, limitMax(memory), base.clock(), base.random().split(), base.condition(), propagation, configuration);
+        ActiveDefrag defrag = new ActiveDefrag(keyspace, base.condition(), base.clock(), base.faults(), configuration);
+        memoryGuard.afterEvictions(defrag::help);
         MemoryAdvice.follow(configuration.number("maxmemory"), base.log());
         return new Storage(
-                memory, keyspace, expiry, history, propagation, memoryGuard, new PauseBarrier(keyspace), new AtomicLong());
+                memory, keyspace, expiry, history, propagation, memoryGuard, defrag, new PauseBarrier(keyspace), new AtomicLong());
     }
 
     /**

@@ -40,9 +40,6 @@ public final class MemoryCommands {
             "    Return memory in bytes used by <key> and its value. Nested values are",
             "    sampled up to <count> times (default: 5, 0 means sample all).");
 
-    /** Below this size, fragmentation and overhead have no meaning, as in Redis. */
-    private static final long SMALL_BYTES = 5 * 1024 * 1024;
-
     private final Keyspace keyspace;
     private final Supplier<MemoryFigures> figures;
     private final ScriptFigures scripts;
@@ -102,7 +99,7 @@ public final class MemoryCommands {
         }
     }
 
-    /** Frees the memory that is left to free, also that of deleted keys that could come back. The memory of free pages returns to the system by itself. */
+    /** Frees the memory that is left to free, also that of deleted keys that could come back, and starts a compaction. */
     private void purge(NodeCall call) {
         // a replica that gets this from its primary goes on at once
         while (!call.caller().trusted() && keyspace.reclaim()) {
@@ -110,6 +107,7 @@ public final class MemoryCommands {
         }
         // there may be millions of them, so they are freed in the background
         keyspace.flushed().giveUp(call.nowMs());
+        keyspace.compaction().request();
         call.reply().ok();
     }
 
@@ -140,30 +138,7 @@ public final class MemoryCommands {
     }
 
     private void doctor(NodeCall call) {
-        MemoryFigures.Snapshot now = figures.get().now();
-        String report;
-        if (now.used() < SMALL_BYTES) {
-            report = "Hi Sam, this instance is empty or is using very little memory, my issues detector can't be used in these"
-                    + " conditions. Please, leave for your mission on Earth and fill it with some data. The new Sam and I will be"
-                    + " back to our programming as soon as I finished rebooting.\n";
-        } else {
-            report = findings(now);
-        }
-        call.reply().verbatim("txt", report.getBytes(StandardCharsets.ISO_8859_1));
-    }
-
-    private static String findings(MemoryFigures.Snapshot now) {
-        List<String> findings = new ArrayList<>();
-        if (now.peak() > now.used() * 3 / 2) {
-            findings.add(" * Peak memory: In the past this instance used more than 150% the memory that is currently using.\n");
-        }
-        if (now.committed() > now.data() * 14 / 10) {
-            findings.add(" * High fragmentation: Pages hold more than 1.4 times the data in them, as after many deletions.\n");
-        }
-        if (findings.isEmpty()) {
-            return "Hi Sam, I can't find any memory issue in your instance. I can only account for what occurs on this base.\n";
-        }
-        return "Sam, I detected a few issues in this Redis instance memory implants:\n\n" + String.join("\n", findings);
+        call.reply().verbatim("txt", MemoryDoctor.report(figures.get().now()).getBytes(StandardCharsets.ISO_8859_1));
     }
 
     private void stats(NodeCall call) {
@@ -177,7 +152,7 @@ public final class MemoryCommands {
             }
         }
         ReplyWriter reply = call.reply();
-        reply.map(31 + databases.size());
+        reply.map(33 + databases.size());
         field(reply, "peak.allocated", now.peak());
         field(reply, "total.allocated", now.used());
         field(reply, "startup.allocated", now.startup());
@@ -186,6 +161,8 @@ public final class MemoryCommands {
         field(reply, "clients.normal", now.clients());
         field(reply, "cluster.links", 0);
         field(reply, "aof.buffer", 0);
+        field(reply, "flushed.keys", now.flushed());
+        field(reply, "snapshot.values", now.snapshot());
         field(reply, "lua.caches", scripts.scriptBytes());
         field(reply, "functions.caches", scripts.libraryBytes());
         for (int db : databases) {
@@ -207,16 +184,16 @@ public final class MemoryCommands {
     }
 
     private static void allocatorStats(ReplyWriter reply, MemoryFigures.Snapshot now) {
-        field(reply, "allocator.allocated", now.data());
+        field(reply, "allocator.allocated", now.allocated());
         field(reply, "allocator.active", now.committed());
-        field(reply, "allocator.resident", now.committed());
+        field(reply, "allocator.resident", now.pages());
         field(reply, "allocator.muzzy", 0);
         ratio(reply, "allocator-fragmentation.ratio", now.fragmentation());
-        field(reply, "allocator-fragmentation.bytes", now.committed() - now.data());
-        ratio(reply, "allocator-rss.ratio", 1);
-        field(reply, "allocator-rss.bytes", 0);
-        ratio(reply, "rss-overhead.ratio", (double) now.resident() / Math.max(1, now.committed()));
-        field(reply, "rss-overhead.bytes", now.resident() - now.committed());
+        field(reply, "allocator-fragmentation.bytes", now.gaps());
+        ratio(reply, "allocator-rss.ratio", now.retention());
+        field(reply, "allocator-rss.bytes", now.retained());
+        ratio(reply, "rss-overhead.ratio", (double) now.resident() / Math.max(1, now.pages()));
+        field(reply, "rss-overhead.bytes", now.resident() - now.pages());
         ratio(reply, "fragmentation", (double) now.resident() / Math.max(1, now.used()));
         field(reply, "fragmentation.bytes", now.resident() - now.used());
     }

@@ -58,6 +58,7 @@ public final class MemoryGuard {
     private final BooleanSetting importMode;
     private final GroupGuard groups;
     private volatile LongSupplier clients = () -> 0;
+    private volatile Runnable afterEvictions = () -> { };
     private volatile long clientBytes;
     @GuardedBy("this")
     private long sampledMs;
@@ -120,6 +121,11 @@ public final class MemoryGuard {
         clients = bytes;
     }
 
+    /** Sets what a thread does after it has evicted keys for a command. */
+    public void afterEvictions(Runnable work) {
+        afterEvictions = work;
+    }
+
     /** Adds up the buffers of all clients again. Called regularly, because it is too expensive for each command. */
     public void sampleClients() {
         clientBytes = limit.value() == 0 ? 0 : clients.getAsLong();
@@ -138,7 +144,12 @@ public final class MemoryGuard {
         if (groups.active()) {
             return groups.roomLeft(nowMs);
         }
-        return !exceeded() || makeRoom(nowMs) || eviction.leftOnlyBlessed() && toleratesBlessed();
+        if (!exceeded()) {
+            return true;
+        }
+        boolean room = makeRoom(nowMs) || eviction.leftOnlyBlessed() && toleratesBlessed();
+        afterEvictions.run();
+        return room;
     }
 
     /** Whether so many further bytes fit without an eviction, and leave some room for the writes of clients. */

@@ -38,19 +38,21 @@ final class MemoryDirectives {
             flag("lazyfree-lazy-user-flush", false, "Makes FLUSHALL, FLUSHDB and SCRIPT FLUSH asynchronous by default."),
             number("undo-flush-seconds", 0, 86_400, 300,
                     "For how long `granary undo` can bring back the keys that FLUSHALL and FLUSHDB have deleted. The keys do not count towards "
-                            + "`maxmemory`. The node gives them up earlier if the machine needs their memory. 0 frees them at once.").effective(),
+                            + "`maxmemory`, but the node keeps no more than `maxmemory` of them. It gives them up earlier if the machine "
+                            + "needs their memory. 0 frees them at once.").effective(),
             flag("activerehashing", true, "Uses idle time to grow hash tables."),
-            flag("activedefrag", false, "Moves values to reduce the fragmentation of jemalloc."),
-            size("active-defrag-ignore-bytes", 1, Long.MAX_VALUE, 100 << 20,
-                    "The wasted memory below which `activedefrag` does nothing."),
-            number("active-defrag-threshold-lower", 0, 1000, 10,
-                    "The percentage of wasted memory at which `activedefrag` starts."),
-            number("active-defrag-threshold-upper", 0, 1000, 100,
-                    "The percentage of wasted memory at which `activedefrag` uses its maximum effort."),
-            number("active-defrag-cycle-min", 1, 99, 1, "The minimum percentage of a core for `activedefrag`."),
-            number("active-defrag-cycle-max", 1, 99, 25, "The maximum percentage of a core for `activedefrag`."),
+            flag("activedefrag", true, "Moves data out of partly used pages, and gives these back to the system. Redis's default is `no`.")
+                    .effective(),
+            size("active-defrag-ignore-bytes", 1, Long.MAX_VALUE, 4 << 20,
+                    "The wasted memory below which `activedefrag` does nothing.").effective(),
+            number("active-defrag-threshold-lower", 0, 1000, 3,
+                    "The wasted memory at which `activedefrag` starts, in percent of the data.").effective(),
+            number("active-defrag-threshold-upper", 0, 1000, 5,
+                    "The wasted memory at which `activedefrag` uses its maximum effort, in percent of the data.").effective(),
+            number("active-defrag-cycle-min", 1, 99, 1, "The minimum percentage of a core for `activedefrag`.").effective(),
+            number("active-defrag-cycle-max", 1, 99, 25, "The maximum percentage of a core for `activedefrag`.").effective(),
             number("active-defrag-max-scan-fields", 1, Long.MAX_VALUE, 1000,
-                    "The maximum number of elements that `activedefrag` visits in one step."));
+                    "After about so many keys or parts of a value, `activedefrag` releases the lock of a slot.").effective());
 
     private MemoryDirectives() { }
 }

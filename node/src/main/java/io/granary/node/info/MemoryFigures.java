@@ -1,6 +1,7 @@
 package io.granary.node.info;
 
 import io.granary.node.client.ClientRegistry;
+import io.granary.node.condition.ActiveDefrag;
 import io.granary.node.config.LongSetting;
 import io.granary.node.metrics.Rates;
 import io.granary.node.replication.ReplicationLog;
@@ -19,12 +20,13 @@ public final class MemoryFigures {
     private final ReplicationLog history;
     private final LongSetting backlogBytes;
     private final Rates rates;
+    private final ActiveDefrag defrag;
     private final long startup;
 
     public MemoryFigures(
             Keyspace keyspace, NativeMemory memory, ClientRegistry registry, ReplicationLog history,
-            LongSetting backlogBytes,
-            Rates rates) {
+            LongSetting backlogBytes, Rates rates, ActiveDefrag defrag) {
+        this.defrag = defrag;
         this.memory = memory;
         this.keyspace = keyspace;
         this.registry = registry;
@@ -39,16 +41,35 @@ public final class MemoryFigures {
      *
      * @param used data and clients' buffers: what {@code maxmemory} limits, and the buffers
      * @param data records and tables, exactly as allocated
-     * @param committed pages that hold data
+     * @param flushed the keys that UNDO FLUSHALL can bring back
+     * @param snapshot old parts of large values that a running snapshot still needs
+     * @param committed pages that hold any of these three
+     * @param retained free pages that the system has not got back yet
      * @param resident the whole process, the JVM included
      * @param history the replication log
      * @param backlog the part of it that is kept even if no replica is behind
      * @param replicas what replicas that are behind need beyond that, and what is on its way to them
      * @param tables what the tables of the keyspace take
+     * @param defragPercent the share of a core that compaction may take now; 0 if it is not running
      */
     public record Snapshot(
-            long used, long peak, long startup, long data, TableFigures tables, long committed, long clients, long history,
-            long backlog, long replicas, long resident, long heap, long system) {
+            long used, long peak, long startup, long data, long flushed, long snapshot, TableFigures tables, long committed, long retained,
+            long clients, long history, long backlog, long replicas, long resident, long heap, long system, int defragPercent) {
+
+        /** All that is in the pages. */
+        public long allocated() {
+            return data + flushed + snapshot;
+        }
+
+        /** The unused parts of the pages. The figures are read one after the other, so their difference might be negative. */
+        public long gaps() {
+            return Math.max(0, committed - allocated());
+        }
+
+        /** The pages for which the system provides memory. */
+        public long pages() {
+            return committed + retained;
+        }
 
         public long overhead() {
             return startup + tables.bytes() + clients + backlog + replicas;
@@ -60,7 +81,12 @@ public final class MemoryFigures {
 
         /** Pages over what is in them, 1 for an empty node. */
         public double fragmentation() {
-            return data == 0 ? 1 : (double) committed / data;
+            return allocated() == 0 ? 1 : (double) committed / allocated();
+        }
+
+        /** All pages over those in use, 1 for an empty node. */
+        public double retention() {
+            return committed == 0 ? 1 : (double) pages() / committed;
         }
     }
 
@@ -80,7 +106,9 @@ public final class MemoryFigures {
         long replicas = log - backlog + registry.replicaBufferBytes();
         long used = data + clients + backlog + replicas;
         long heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
-        return new Snapshot(used, rates.peakMemory(used), startup, data, tables(),
-                memory.pageBytes(), clients, log, backlog, replicas, Machine.residentBytes(), heap, Machine.memoryBytes());
+        return new Snapshot(
+                used, rates.peakMemory(used), startup, data, keyspace.flushed().bytes(), keyspace.snapshotBytes(), tables(),
+                memory.pageBytes(), memory.retainedBytes(), clients, log, backlog, replicas, Machine.residentBytes(), heap,
+                Machine.memoryBytes(), defrag.effort());
     }
 }

@@ -44,9 +44,9 @@ public final class MemorySection implements InfoSection {
                 .field("used_memory_startup", now.startup())
                 .field("used_memory_dataset", now.dataset())
                 .field("used_memory_dataset_perc", percent(now.dataset(), now.used() - now.startup()))
-                .field("allocator_allocated", now.data())
+                .field("allocator_allocated", now.allocated())
                 .field("allocator_active", now.committed())
-                .field("allocator_resident", now.committed())
+                .field("allocator_resident", now.pages())
                 .field("allocator_muzzy", 0)
                 .size("total_system_memory", now.system())
                 .field("used_memory_lua", scripts.evalInterpreterBytes())
@@ -64,15 +64,15 @@ public final class MemorySection implements InfoSection {
                 // job queues read this to learn whether their keys can be evicted
                 .field("maxmemory_policy", groups.active() && out.database() >= 0 ? groups.policy(out.database()).text() : policy.value())
                 .decimal("allocator_frag_ratio", now.fragmentation(), 2)
-                .field("allocator_frag_bytes", now.committed() - now.data())
-                .decimal("allocator_rss_ratio", 1, 2)
-                .field("allocator_rss_bytes", 0)
-                .decimal("rss_overhead_ratio", (double) now.resident() / Math.max(1, now.committed()), 2)
-                .field("rss_overhead_bytes", now.resident() - now.committed())
+                .field("allocator_frag_bytes", now.gaps())
+                .decimal("allocator_rss_ratio", now.retention(), 2)
+                .field("allocator_rss_bytes", now.retained())
+                .decimal("rss_overhead_ratio", (double) now.resident() / Math.max(1, now.pages()), 2)
+                .field("rss_overhead_bytes", now.resident() - now.pages())
                 // The memory of the Java virtual machine does not grow with the data, so it must not trigger alerts on
                 // fragmentation.
                 .decimal("mem_fragmentation_ratio", now.fragmentation(), 2)
-                .field("mem_fragmentation_bytes", now.committed() - now.data())
+                .field("mem_fragmentation_bytes", now.gaps())
                 .field("mem_not_counted_for_evict", now.replicas())
                 .field("mem_replication_backlog", now.backlog())
                 .field("mem_total_replication_buffers", now.history())
@@ -82,11 +82,13 @@ public final class MemorySection implements InfoSection {
                 .field("mem_aof_buffer", 0)
                 .field("mem_overhead_db_hashtable_rehashing", now.tables().movingBytes())
                 .field("mem_allocator", "granary-" + io.granary.node.system.Version.GRANARY)
-                .field("active_defrag_running", 0)
+                .field("active_defrag_running", now.defragPercent())
                 .field("lazyfree_pending_objects", keyspace.toFree())
                 .field("lazyfreed_objects", keyspace.freedLater())
                 // what UNDO FLUSHALL can bring back
-                .field("flushed_keys_kept", keyspace.keptKeys());
+                .field("flushed_keys_kept", keyspace.keptKeys())
+                .field("mem_flushed_keys", now.flushed())
+                .field("mem_snapshot_values", now.snapshot());
         if (groups.active()) {
             groups.figures().forEach(group -> write(out, group));
             out.field("memory_groups_changing", groups.isRegrouping());

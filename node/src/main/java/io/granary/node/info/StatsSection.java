@@ -2,6 +2,7 @@ package io.granary.node.info;
 
 import io.granary.node.acl.Denial.Reason;
 import io.granary.node.client.ClientRegistry;
+import io.granary.node.condition.ActiveDefrag;
 import io.granary.node.fault.Faults;
 import io.granary.node.metrics.Rates;
 import io.granary.node.metrics.Statistics;
@@ -29,6 +30,7 @@ public final class StatsSection implements InfoSection {
     private final Tracking tracking;
     private final Faults faults;
     private final ScriptFigures scripts;
+    private final ActiveDefrag defrag;
 
     /**
      * @param blessedKeys the number of keys that no policy evicts
@@ -39,7 +41,8 @@ public final class StatsSection implements InfoSection {
             Statistics statistics, Rates rates, KeyspaceStats keyspace, LongSupplier blessedKeys, ClientRegistry registry,
             Replicas replicas,
             LongSupplier streamErrors, IntSupplier replicaExpiries, PubSub pubsub, Tracking tracking, Faults faults,
-            ScriptFigures scripts) {
+            ScriptFigures scripts, ActiveDefrag defrag) {
+        this.defrag = defrag;
         this.scripts = scripts;
         this.statistics = statistics;
         this.rates = rates;
@@ -97,12 +100,12 @@ public final class StatsSection implements InfoSection {
                 .field("total_forks", 0)
                 .field("migrate_cached_sockets", 0)
                 .field("slave_expires_tracked_keys", replicaExpiries.getAsInt())
-                .field("active_defrag_hits", 0)
-                .field("active_defrag_misses", 0)
-                .field("active_defrag_key_hits", 0)
-                .field("active_defrag_key_misses", 0)
-                .field("total_active_defrag_time", 0)
-                .field("current_active_defrag_time", 0)
+                .field("active_defrag_hits", defrag.counts().hits().sum())
+                .field("active_defrag_misses", defrag.counts().misses().sum())
+                .field("active_defrag_key_hits", defrag.counts().keyHits().sum())
+                .field("active_defrag_key_misses", defrag.counts().keyMisses().sum())
+                .field("total_active_defrag_time", defrag.totalMs())
+                .field("current_active_defrag_time", defrag.currentMs())
                 .field("tracking_total_keys", tracking.keys())
                 .field("tracking_total_items", tracking.items())
                 .field("tracking_total_prefixes", tracking.prefixes())

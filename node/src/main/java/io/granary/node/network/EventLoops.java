@@ -180,7 +180,12 @@ public final class EventLoops implements AutoCloseable {
 
     /** Runs a task once, on the loop of {@link #every}. */
     public void after(long delayMs, Runnable task) {
-        choreLoop.schedule(() -> timed(task), delayMs, TimeUnit.MILLISECONDS);
+        afterNanos(TimeUnit.MILLISECONDS.toNanos(delayMs), task);
+    }
+
+    /** As {@link #after}. A transport may round the delay up to a millisecond. */
+    public void afterNanos(long delayNanos, Runnable task) {
+        choreLoop.schedule(() -> timed(task), delayNanos, TimeUnit.NANOSECONDS);
     }
 
     /** Reports changes that no command has made to blocked clients and replicas. On the event loop of {@link #every}. */

@@ -3,6 +3,7 @@ package io.granary.node.prometheus;
 import io.granary.node.prometheus.Exposition.Kind;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maps the fields of INFO and CLUSTER INFO to metric names. The table is that of redis_exporter, without fields that this node
@@ -177,6 +178,9 @@ final class ExportedNames {
             jvm_heap_used jvm_heap_used_bytes
             jvm_heap_committed jvm_heap_committed_bytes
             jvm_heap_max jvm_heap_max_bytes
+            flushed_keys_kept
+            mem_flushed_keys mem_flushed_keys_bytes
+            mem_snapshot_values mem_snapshot_values_bytes
             write_lease_held
             standalone_served
             standalone_keys
@@ -226,7 +230,7 @@ final class ExportedNames {
     }
 
     /** The name for a field, null if the field is not exported. */
-    Name of(String field) {
+    @Nullable Name of(String field) {
         Name listed = names.get(field);
         return listed == null && field.startsWith("cluster_") ? new Name("redis_" + field, Kind.GAUGE, 1) : listed;
     }

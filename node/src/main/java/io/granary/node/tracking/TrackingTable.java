@@ -33,6 +33,7 @@ final class TrackingTable {
     TrackingTable(Keyspace keyspace) {
         this.keyspace = keyspace;
         entries = keyspace.shadow();
+        keyspace.compaction().include(() -> entries);
     }
 
     long keys() {

@@ -49,8 +49,9 @@ class ConfigAgainstRedisTest {
             // Granary refuses values that are too long for nodes.conf and for the messages of the bus.
             "cluster-announce-ip");
 
-    /** Granary has another default on purpose: a replica serves its old data until it has loaded the new data. */
-    private static final String[] OF_OUR_OWN = {"--repl-diskless-load", "swapdb"};
+    /** Granary has other defaults on purpose: a replica serves its old data until it has loaded the new data, and compaction is early. */
+    private static final String[] OF_OUR_OWN = {"--repl-diskless-load", "swapdb", "--active-defrag-ignore-bytes", "4mb",
+        "--active-defrag-threshold-lower", "3", "--active-defrag-threshold-upper", "5"};
 
     @TempDir
     private Path folder;
@@ -96,6 +97,8 @@ class ConfigAgainstRedisTest {
             Map<String, String> mine = ours.matching(List.of("*"));
             // The first one is hidden since 7.2. The others depend on the limits of the machine and on the build of redis-server.
             theirs.keySet().removeAll(Set.of("aof-disable-auto-gc", "maxclients", "jemalloc-bg-thread"));
+            // Granary compacts its memory by default. Some builds of redis-server cannot.
+            theirs.remove("activedefrag");
             assertThat(mine.keySet()).containsAll(theirs.keySet());
             assertThat(mine).containsAllEntriesOf(theirs);
         }
@@ -115,7 +118,9 @@ class ConfigAgainstRedisTest {
 
     @Test
     void oddValuesAreTakenAndRefusedInTheWordsOfRedis() throws IOException {
-        try (RedisServer redis = start("--enable-protected-configs", "no", OF_OUR_OWN[0], OF_OUR_OWN[1])) {
+        List<String> arguments = new ArrayList<>(List.of(OF_OUR_OWN));
+        arguments.addAll(List.of("--enable-protected-configs", "no"));
+        try (RedisServer redis = start(arguments.toArray(String[]::new))) {
             ours = Configuration.of("--dir", folder.toString(), "--io-threads", "1");
             SoftAssertions softly = new SoftAssertions();
             for (String name : new TreeSet<>(get(redis, "*").keySet())) {

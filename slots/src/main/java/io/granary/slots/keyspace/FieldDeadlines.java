@@ -2,6 +2,7 @@ package io.granary.slots.keyspace;
 
 import static io.granary.slots.memory.Layouts.LONG;
 
+import io.granary.slots.memory.Evacuation;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.lang.foreign.MemorySegment;
@@ -106,6 +107,11 @@ public final class FieldDeadlines {
     void clear() {
         resize(1);
         earliestMs = NEVER;
+    }
+
+    /** Moves the tree if it lies in a closed slab. */
+    void move(Evacuation evacuation) {
+        tree = evacuation.move(tree);
     }
 
     private int leaf(long hash) {

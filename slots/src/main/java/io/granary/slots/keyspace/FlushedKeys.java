@@ -33,6 +33,8 @@ public final class FlushedKeys {
     private volatile boolean wanted;
     /** Whether {@link #limit} has to look again. */
     private volatile boolean grown;
+    /** The limit of the last look. */
+    private long limitBytes;
     /** The keys of flushes until this time are given up. */
     private volatile long givenUpMs = NONE;
 
@@ -113,10 +115,11 @@ public final class FlushedKeys {
         long excess = bytes() - mostBytes;
         // half of the tables go at once, because each call looks at all of them
         int surplus = count.get() > TABLES_MAX ? count.get() - TABLES_MAX / 2 : 0;
-        if (excess <= 0 && surplus == 0 || !grown) {
+        if (excess <= 0 && surplus == 0 || !grown && mostBytes >= limitBytes) {
             return;
         }
         grown = false;
+        limitBytes = mostBytes;
         Map<Long, Flush> flushes = new TreeMap<>();
         tables.values().forEach(table -> flushes.merge(table.flushedMs(), new Flush(table.keptBytes(), 1), Flush::plus));
         long largest = NONE;

@@ -5,6 +5,7 @@ import static io.granary.slots.memory.Layouts.LONG;
 
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.IndexTree;
+import io.granary.slots.tree.TreeEvacuation;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
@@ -115,6 +116,15 @@ final class KeyNotes {
                 clear();
             }
         }
+    }
+
+    /** Moves some cells of the tree. Returns whether it is complete. */
+    boolean move(TreeEvacuation trees) {
+        if (head == SlotStore.NONE) {
+            return true;
+        }
+        head = trees.moveHead(head);
+        return trees.step(store, head);
     }
 
     void clear() {

@@ -15,6 +15,7 @@ import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.IntToLongFunction;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +50,7 @@ public final class Keyspace implements AutoCloseable {
     private final Reclaimer reclaimer;
     private final AtomicReference<SnapshotWalk> snapshot = new AtomicReference<>();
     private final Flush flush;
+    private final Compaction compaction;
     private final HiddenSlots hidden = new HiddenSlots();
     private final KeyEvents events = new KeyEvents();
     private final HeapShare heapShare = new HeapShare(HeapLimit.SEARCHES);
@@ -72,11 +74,12 @@ public final class Keyspace implements AutoCloseable {
         this.locks = new StripeLocks(clustered ? stripes : 1);
         this.removedTrees = new RemovedTrees[Math.min(HEAPS_MAX, locks.count())];
         for (int i = 0; i < removedTrees.length; i++) {
-            removedTrees[i] = new RemovedTrees(new Heap(memory));
+            removedTrees[i] = new RemovedTrees(new Heap(memory, i + 1));
         }
         this.stats = new KeyspaceStats(locks);
         this.reclaimer = new Reclaimer(stats, removedTrees);
         this.flush = new Flush(this, reclaimer);
+        this.compaction = new Compaction(this, reclaimer, Stream.of(removedTrees).map(RemovedTrees::heap).toList());
         this.groups = new MemoryGroups(numbers);
         this.databases = emptyDatabases(databases, keyHash::forDatabase);
         for (Database database : this.databases) {
@@ -254,7 +257,7 @@ public final class Keyspace implements AutoCloseable {
      * neither {@link #snapshotBytes} nor the keys that FLUSHALL has removed and that may come back ({@link FlushedKeys}).
      */
     public long usedMemory() {
-        long sum = -stats.snapshotBytes() - stats.keptBytes();
+        long sum = memory.fixedHeap().usedBytes() - stats.snapshotBytes() - stats.keptBytes();
         for (RemovedTrees trees : removedTrees) {
             sum += trees.heap().usedBytes();
         }
@@ -500,6 +503,11 @@ public final class Keyspace implements AutoCloseable {
         }
         // what is still to be freed joins the free pages, which the system then takes back with fewer calls
         return more || memory.trim();
+    }
+
+    /** Moves the data together, so that partly used pages become free. */
+    public Compaction compaction() {
+        return compaction;
     }
 
     /** Frees a bounded part of the flushed records and of the large values that were removed. Returns whether there is more. */

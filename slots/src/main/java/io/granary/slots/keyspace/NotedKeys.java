@@ -1,6 +1,7 @@
 package io.granary.slots.keyspace;
 
 import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.tree.TreeEvacuation;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,6 +140,16 @@ public final class NotedKeys {
         if (limits != null) {
             limits.set(hash, KeyNotes.NONE);
         }
+    }
+
+    /** Moves some cells of the protected keys for {@link Compaction}. Returns whether they are complete. */
+    boolean moveBlessed(TreeEvacuation trees) {
+        return blessed == null || blessed.move(trees);
+    }
+
+    /** As {@link #moveBlessed}, for the limits. */
+    boolean moveLimits(TreeEvacuation trees) {
+        return limits == null || limits.move(trees);
     }
 
     /** Hands over all notes, because a snapshot still needs them after a flush. The caller has to {@link #clear} them. */

@@ -79,6 +79,11 @@ final class Reclaimer {
         return detached.stream().anyMatch(flushed::keeps);
     }
 
+    /** Whether the records of some flush are still being counted or freed. */
+    boolean hasTables() {
+        return !detached.isEmpty();
+    }
+
     private boolean freeTrees() {
         int left = TREE_STEPS;
         for (RemovedTrees removed : trees) {

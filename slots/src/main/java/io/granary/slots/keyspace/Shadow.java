@@ -37,6 +37,10 @@ public final class Shadow {
         return databases[database].store(slot);
     }
 
+    Database database(int index) {
+        return databases[index];
+    }
+
     /** Visits every record with its store, one database after the other. */
     public void forEach(StoreVisitor visitor) {
         for (Database database : databases) {

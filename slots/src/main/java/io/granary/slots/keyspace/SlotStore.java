@@ -1,5 +1,6 @@
 package io.granary.slots.keyspace;
 
+import io.granary.slots.memory.Evacuation;
 import io.granary.slots.tree.RemovedTrees;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -9,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The keys of one slot in one database. The caller holds the slot's lock for every method unless it says otherwise.
  *
  * <p>An opaque positive number identifies a record. The number is valid until the record is removed, or until a method returns a
- * new number for it. A method can move only the record that it receives as an argument.
+ * new number for it. A method can move only the record that it receives as an argument. {@link Compaction} may move any record, and any
+ * part of its value, as soon as the slot's lock is free.
  *
  * <p>This class reports changes to clients, expires and evicts keys, and empties the store. Its superclasses find and read the records
  * ({@code StoredRecords}), and change them ({@code WritableRecords}). Other objects have jobs of their own:
@@ -79,6 +81,14 @@ public final class SlotStore extends WritableRecords {
     }
 
     // -- all records
+
+    /** Moves the table and the deadlines of fields, if they lie in closed slabs. */
+    void moveTables(Evacuation evacuation) {
+        table.base = evacuation.move(table.base);
+        if (fieldDeadlines != null) {
+            fieldDeadlines.move(evacuation);
+        }
+    }
 
     /** As the other method, for keys that do not come back. */
     public long clear() {

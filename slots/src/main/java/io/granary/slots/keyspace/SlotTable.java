@@ -112,6 +112,13 @@ public final class SlotTable extends GrowingTable {
         return placeOrNowhere(record, hash) != NOWHERE && hash(record) == hash;
     }
 
+    /** The record whose key has a hash, or {@link SlotStore#NONE}. Two keys practically never have the same one. */
+    long find(long hash) {
+        long[] found = {SlotStore.NONE};
+        coverInterval(position(hash), record -> found[0] = hash(record) == hash ? record : found[0]);
+        return found[0];
+    }
+
     /** Makes an entry refer to the new address of its record. */
     void repoint(long place, long record) {
         Bucket.reference(memory, bucketOf(place), entryOf(place), reference(record));

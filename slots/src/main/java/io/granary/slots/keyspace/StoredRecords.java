@@ -31,6 +31,9 @@ abstract sealed class StoredRecords implements CellOwner permits WritableRecords
     /** The bytes of all records and trees. Written with the slot's lock held; any thread may read them. */
     private long recordBytes;
 
+    /** If false, no record is large. So compaction need not read the records that stay where they are. */
+    boolean hasHadTrees;
+
     StoredRecords(Database database, int slot, KeyHash keyHash, RemovedTrees removedTrees) {
         this.database = database;
         this.slot = slot;
@@ -206,6 +209,7 @@ abstract sealed class StoredRecords implements CellOwner permits WritableRecords
 
     /** Makes a record refer to a head. The record's value must be as long as a reference. */
     final void refer(long record, long head) {
+        hasHadTrees = true;
         RecordLayout.large(memory, record);
         memory.set(INT, RecordLayout.valueOffset(memory, record, header(record)), table.reference(head));
         treeGroup(head, RecordLayout.group(header(record)));

@@ -13,6 +13,9 @@ import java.lang.invoke.VarHandle;
  * free cell. Cells that were never used are handed out in order, so that memory is not touched before it is needed. The page
  * table contains all data about slabs, so no Java object is created for an allocation or a slab.
  *
+ * <p>An {@link Evacuation} <i>closes</i> slabs, so that they become empty. The closed slabs of a class form a second list. The heap opens
+ * one of them again before it takes new pages, so an evacuation never makes the heap larger.
+ *
  * <p>The lock is held for a few dozen instructions. Callers may hold any of their own locks. While this lock is held, only the
  * lock of the page allocator is taken.
  */
@@ -21,6 +24,8 @@ public final class Heap {
     private static final byte POISON = (byte) 0xDB;
     private static final long POISONED_LONG = 0xDBDBDBDBDBDBDBDBL;
     private static final int LINK_BYTES = Short.BYTES;
+    /** Where the lists of closed slabs begin. */
+    private static final int CLOSED = SizeClasses.COUNT;
     private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED;
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED;
     private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
@@ -40,12 +45,23 @@ public final class Heap {
     private final PageAllocator pages;
     private final long unitMask;
     private final boolean poison;
-    private final int[] slabsWithRoom = new int[SizeClasses.COUNT];
+    private final int number;
+    /** The first slab of each list: for each class the open slabs with room, and from {@link #CLOSED} on the closed ones. */
+    private final int[] lists = new int[CLOSED + SizeClasses.COUNT];
     private final SpinLock lock = new SpinLock();
     private long usedBytes;
+    /** The bytes of all runs, and of all cells in slabs, used or not. */
+    private long heldBytes;
 
+    /** A heap that is never evacuated. */
     public Heap(NativeMemory memory) {
+        this(memory, 0);
+    }
+
+    /** @param number from 1 to 127, and different for each heap of the region. An {@link Evacuation} finds the slabs by it */
+    public Heap(NativeMemory memory, int number) {
         this.memory = memory;
+        this.number = number;
         this.segment = memory.segment();
         this.table = memory.table();
         this.pages = memory.pages();
@@ -60,6 +76,11 @@ public final class Heap {
     /** The exact number of bytes in allocated cells and runs. */
     public long usedBytes() {
         return (long) USED_BYTES.getOpaque(this);
+    }
+
+    /** The bytes of the free cells in slabs. Any thread may ask, and gets an approximate number while others use the heap. */
+    public long spareBytes() {
+        return Math.max(0, heldBytes - usedBytes());
     }
 
     private void use(long bytes) {
@@ -100,6 +121,7 @@ public final class Heap {
         int page = pages.allocate((int) count, PageTable.RUN, zeroed);
         lock.lock();
         use(count << PageTable.PAGE_LOG);
+        heldBytes += count << PageTable.PAGE_LOG;
         lock.unlock();
         return (long) page << PageTable.PAGE_LOG;
     }
@@ -108,9 +130,9 @@ public final class Heap {
         int size = SizeClasses.size(sizeClass);
         lock.lock();
         try {
-            int slab = slabsWithRoom[sizeClass];
+            int slab = lists[sizeClass];
             if (slab == 0) {
-                slab = newSlab(sizeClass);
+                slab = lists[CLOSED + sizeClass] != 0 ? open(sizeClass) : newSlab(sizeClass);
             }
             long start = (long) slab << PageTable.PAGE_LOG;
             int freed = table.freed(slab);
@@ -148,21 +170,23 @@ public final class Heap {
         table.used(slab, 0);
         table.fresh(slab, 0);
         table.freed(slab, 0);
+        table.owner(slab, number);
+        heldBytes += SizeClasses.slabBytes(sizeClass);
         link(slab, sizeClass);
         return slab;
     }
 
-    private void link(int slab, int sizeClass) {
-        int next = slabsWithRoom[sizeClass];
+    private void link(int slab, int list) {
+        int next = lists[list];
         table.next(slab, next);
         table.previous(slab, 0);
         if (next != 0) {
             table.previous(next, slab);
         }
-        slabsWithRoom[sizeClass] = slab;
+        lists[list] = slab;
     }
 
-    private void unlink(int slab, int sizeClass) {
+    private void unlink(int slab, int list) {
         int next = table.next(slab);
         int previous = table.previous(slab);
         if (next != 0) {
@@ -171,7 +195,7 @@ public final class Heap {
         if (previous != 0) {
             table.next(previous, next);
         } else {
-            slabsWithRoom[sizeClass] = next;
+            lists[list] = next;
         }
     }
 
@@ -200,6 +224,7 @@ public final class Heap {
         }
         lock.lock();
         use(-bytes);
+        heldBytes -= bytes;
         lock.unlock();
         pages.free(page);
     }
@@ -223,7 +248,7 @@ public final class Heap {
             }
             empty = used == 1;
             if (empty) {
-                unlink(slab, sizeClass);
+                giveUp(slab, sizeClass);
             }
         } finally {
             lock.unlock();
@@ -231,6 +256,56 @@ public final class Heap {
         if (empty) {
             pages.free(slab);
         }
+    }
+
+    private void giveUp(int slab, int sizeClass) {
+        unlink(slab, table.isClosed(slab) ? CLOSED + sizeClass : sizeClass);
+        table.closed(slab, false);
+        table.owner(slab, 0);
+        heldBytes -= SizeClasses.slabBytes(sizeClass);
+    }
+
+    // -- evacuation
+
+    /** Whether a slab of this heap begins at a page. Without the lock, the answer may already be wrong. */
+    boolean hasSlabAt(int page) {
+        return table.owner(page) == number;
+    }
+
+    /** Closes the slab at a page, if it is still an open slab of this heap and this class that has room. Returns whether it was. */
+    boolean close(int page, int sizeClass) {
+        lock.lock();
+        try {
+            if (!hasSlabAt(page) || table.sizeClass(page) != sizeClass || table.isClosed(page)
+                    || table.used(page) == SizeClasses.slabCells(sizeClass)) {
+                return false;
+            }
+            unlink(page, sizeClass);
+            link(page, CLOSED + sizeClass);
+            table.closed(page, true);
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Opens a closed slab of a class. Returns whether there was one. */
+    boolean openAny(int sizeClass) {
+        lock.lock();
+        try {
+            return lists[CLOSED + sizeClass] != 0 && open(sizeClass) != 0;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Opens the slab of a class that was closed last, and returns it. */
+    private int open(int sizeClass) {
+        int slab = lists[CLOSED + sizeClass];
+        unlink(slab, CLOSED + sizeClass);
+        link(slab, sizeClass);
+        table.closed(slab, false);
+        return slab;
     }
 
     /** Checks that a freed cell still contains the poison. If not, some code has written to the cell after it was freed. */

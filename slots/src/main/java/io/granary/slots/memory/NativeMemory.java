@@ -30,6 +30,7 @@ public final class NativeMemory implements AutoCloseable {
     private final int referenceShift;
     private final PageTable table;
     private final PageAllocator pages;
+    private final Heap fixedHeap;
     private boolean closed;
 
     private NativeMemory(SystemMemory system, long mappedAddress, long mappedBytes, long bytes, MemoryOptions options) {
@@ -44,10 +45,11 @@ public final class NativeMemory implements AutoCloseable {
         long tableBytes = (bytes >>> PageTable.PAGE_LOG << PageTable.ENTRY_LOG) + HUGE_PAGE - 1 & -HUGE_PAGE;
         this.pages = new PageAllocator(
                 this, table, (int) (tableBytes >>> PageTable.PAGE_LOG), (int) (bytes >>> PageTable.PAGE_LOG));
+        this.fixedHeap = new Heap(this);
         if (options.hugePages()) {
             // The first data comes into small pages: a node without keys would otherwise take 2 MB for a few records.
             long smallBytes = tableBytes + HUGE_PAGE;
-            system.preferHugePages(base + smallBytes, bytes - smallBytes);
+            system.useHugePages(base + smallBytes, bytes - smallBytes, true);
         }
     }
 
@@ -93,6 +95,11 @@ public final class NativeMemory implements AutoCloseable {
         return referenceShift;
     }
 
+    /** The heap for data whose cells cannot move. Among other cells, each of them would keep a slab from becoming empty. */
+    public Heap fixedHeap() {
+        return fixedHeap;
+    }
+
     boolean poison() {
         return options.poison();
     }
@@ -103,6 +110,13 @@ public final class NativeMemory implements AutoCloseable {
 
     PageAllocator pages() {
         return pages;
+    }
+
+    /** Allows or forbids huge pages in a part of the region, unless the region has none. */
+    void useHugePages(long offset, long bytes, boolean huge) {
+        if (options.hugePages()) {
+            system.useHugePages(segment.address() + offset, Math.min(bytes, size() - offset), huge);
+        }
     }
 
     /** Sets a part of an allocation to zero. Whole pages in this part are given back to the operating system. */
@@ -120,11 +134,10 @@ public final class NativeMemory implements AutoCloseable {
     }
 
     /**
-     * Gives a bounded amount of unused memory back to the operating system. Returns whether there is still more unused memory
-     * than is worth keeping.
+     * Gives a bounded amount of unused memory back to the operating system. Returns whether there is more to do.
      */
     public boolean trim() {
-        return pages.keepsTooMuch() && pages.trim() && pages.keepsTooMuch();
+        return pages.restoreHugePages() || pages.keepsTooMuch() && pages.trim();
     }
 
     /**

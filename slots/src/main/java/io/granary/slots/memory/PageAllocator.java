@@ -19,7 +19,7 @@ final class PageAllocator {
 
     /**
      * A piece that is given back is a whole huge page, if the longest run has one. If only a part of a huge page is given back, the
-     * operating system replaces it with small pages, also when the memory is used again.
+     * operating system replaces it with small pages ({@link HugePageGaps}).
      */
     private static final int TRIM_PAGES = (2 << 20) / PageTable.PAGE_BYTES;
 
@@ -29,6 +29,7 @@ final class PageAllocator {
     private final int endPage;
     private final FreeRuns clean;
     private final FreeRuns dirty;
+    private final HugePageGaps gaps;
     private final SpinLock lock = new SpinLock();
 
     /** Pages from this one on were never used. Their entries in the page table are not valid. */
@@ -45,6 +46,7 @@ final class PageAllocator {
         this.frontier = firstPage;
         this.clean = new FreeRuns(table);
         this.dirty = new FreeRuns(table);
+        this.gaps = new HugePageGaps(memory, endPage);
     }
 
     /**
@@ -75,6 +77,9 @@ final class PageAllocator {
         int page = zeroed ? 0 : take(dirty.find(pages), pages);
         if (page == 0) {
             page = take(clean.find(pages), pages);
+            if (page != 0) {
+                gaps.fill(page, pages);
+            }
         }
         if (page == 0 && endPage - frontier >= pages) {
             page = frontier;
@@ -184,14 +189,37 @@ final class PageAllocator {
         } finally {
             lock.unlock();
         }
+        boolean leavesGap = pages < TRIM_PAGES;
+        if (leavesGap) {
+            gaps.forbidHugePages(page);
+        }
         memory.decommit((long) page << PageTable.PAGE_LOG, (long) pages << PageTable.PAGE_LOG);
         lock.lock();
         try {
+            if (leavesGap) {
+                gaps.add(page, pages);
+            }
             join(page, pages, PageTable.CLEAN);
         } finally {
             lock.unlock();
         }
         return true;
+    }
+
+    /** Allows huge pages again in an area that has lost its gaps. Returns whether there was one. */
+    boolean restoreHugePages() {
+        lock.lock();
+        int area = gaps.takeWhole();
+        lock.unlock();
+        if (area >= 0) {
+            gaps.allowHugePages(area);
+        }
+        return area >= 0;
+    }
+
+    /** The page after the last one that was ever used. Without the lock, it may be too low. */
+    int frontier() {
+        return frontier;
     }
 
     /** Whether there is more unused memory than is worth keeping. */

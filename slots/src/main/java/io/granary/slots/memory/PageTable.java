@@ -34,6 +34,8 @@ final class PageTable {
     private static final int PAGES = 4;
     private static final int KIND = 8;
     private static final int SIZE_CLASS = 9;
+    private static final int OWNER = 10;
+    private static final int CLOSED = 11;
     private static final int USED = 12;
     private static final int FRESH = 14;
     private static final int FREED = 16;
@@ -103,6 +105,24 @@ final class PageTable {
 
     void sizeClass(int page, int sizeClass) {
         memory.set(BYTE, ((long) page << ENTRY_LOG) + SIZE_CLASS, (byte) sizeClass);
+    }
+
+    /** The number of the heap whose slab begins at this page. It is 0 for all other pages, so the table can be searched for slabs. */
+    int owner(int page) {
+        return memory.get(BYTE, ((long) page << ENTRY_LOG) + OWNER);
+    }
+
+    void owner(int page, int heap) {
+        memory.set(BYTE, ((long) page << ENTRY_LOG) + OWNER, (byte) heap);
+    }
+
+    /** Whether a slab begins at this page that an {@link Evacuation} is emptying. */
+    boolean isClosed(int page) {
+        return memory.get(BYTE, ((long) page << ENTRY_LOG) + CLOSED) != 0;
+    }
+
+    void closed(int page, boolean closed) {
+        memory.set(BYTE, ((long) page << ENTRY_LOG) + CLOSED, (byte) (closed ? 1 : 0));
     }
 
     /** The number of cells of a slab that are in use. */

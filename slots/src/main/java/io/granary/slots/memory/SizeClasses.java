@@ -79,6 +79,11 @@ final class SizeClasses {
         return SLAB_CELLS[sizeClass];
     }
 
+    /** The bytes of all cells of a slab. */
+    static int slabBytes(int sizeClass) {
+        return SLAB_CELLS[sizeClass] * SIZE[sizeClass];
+    }
+
     /** The number of bytes that an allocation of {@code bytes} takes in fact. */
     static long rounded(long bytes) {
         return bytes <= LARGEST ? SIZE[of((int) bytes)] : PageTable.pagesFor(bytes) * (long) PageTable.PAGE_BYTES;

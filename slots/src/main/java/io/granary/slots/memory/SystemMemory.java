@@ -19,6 +19,7 @@ final class SystemMemory {
     private static final int MAP_NORESERVE_MACOS = 0x40;
     private static final long MADV_DONTNEED_LINUX = 4;
     private static final long MADV_HUGEPAGE_LINUX = 14;
+    private static final long MADV_NOHUGEPAGE_LINUX = 15;
     private static final long MAP_FAILED = -1;
 
     private final boolean linux = System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("linux");
@@ -101,11 +102,12 @@ final class SystemMemory {
         }
     }
 
-    /** Asks for huge pages. An operating system without them uses small pages. */
-    void preferHugePages(long address, long bytes) {
+    /** Asks for huge pages, or forbids them. An operating system without them uses small pages. */
+    void useHugePages(long address, long bytes, boolean huge) {
         if (linux) {
+            long advice = huge ? MADV_HUGEPAGE_LINUX : MADV_NOHUGEPAGE_LINUX;
             try {
-                int ignored = (int) (long) madvise.invokeExact(address, bytes, MADV_HUGEPAGE_LINUX, 0, 0, 0L);
+                int ignored = (int) (long) madvise.invokeExact(address, bytes, advice, 0, 0, 0L);
             } catch (Throwable e) {
                 throw new IllegalStateException("madvise failed", e);
             }

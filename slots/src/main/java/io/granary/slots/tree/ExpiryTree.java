@@ -33,6 +33,12 @@ final class ExpiryTree extends ScoreOrder {
         removeEntry(cell, (double) MemberCell.expiryMs(memory, cell));
     }
 
+    /** The address of the entry that refers to the cell of a member that expires. */
+    long entryOf(long cell) {
+        seekEntry(cell, (double) MemberCell.expiryMs(memory, cell));
+        return entryAt(index);
+    }
+
     /** The number of members that expire before a time. */
     long countBefore(long nowMs) {
         if (head.offset() == 0) {

@@ -1,5 +1,6 @@
 package io.granary.slots.tree;
 
+import io.granary.slots.memory.Evacuation;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
 import java.lang.foreign.MemorySegment;
@@ -272,6 +273,21 @@ public final class ScoreTree extends ScoreOrder {
         members.remove();
         forgetExpiry(cell);
         release(cell);
+    }
+
+    /** Moves the cell of a member for an evacuation, and returns its address. The caller corrects the reference in the leaf of scores. */
+    long moveMember(long cell, Evacuation evacuation) {
+        int length = MemberCell.length(memory, cell);
+        long offset = MemberCell.offset(memory, cell);
+        // Both searches read the old cell, so they come first.
+        members.find(memory, offset, length, hash.of(memory, offset, length));
+        long expiring = MemberCell.expiryMs(memory, cell) == FieldEntry.NO_EXPIRY ? 0 : expiries().entryOf(cell);
+        long moved = evacuation.move(cell);
+        members.replace(moved);
+        if (expiring != 0) {
+            ScoreEntry.cell(memory, expiring, reference(moved));
+        }
+        return moved;
     }
 
     // -- expiry

@@ -21,7 +21,7 @@ abstract class TreePath {
      * The most inner nodes of a path. They are enough for any number of leaves, because joined nodes are at least a third full on
      * average.
      */
-    private static final int HEIGHT_MAX = 16;
+    static final int HEIGHT_MAX = 16;
 
     final MemorySegment memory;
     final int shift;

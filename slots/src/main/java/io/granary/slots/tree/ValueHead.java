@@ -7,7 +7,7 @@ import static io.granary.slots.memory.Layouts.LONG;
 import java.lang.foreign.MemorySegment;
 
 /**
- * The head of a large value: a cell of 64 bytes that never moves. The record of the key refers to it. One instance gives access
+ * The head of a large value: a cell of 64 bytes that no command moves. The record of the key refers to it. One instance gives access
  * to one head after another.
  *
  * <pre>

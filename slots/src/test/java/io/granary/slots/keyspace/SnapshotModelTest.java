@@ -111,6 +111,7 @@ class SnapshotModelTest {
                 swap(database);
             } else if (dice < 9_500) {
                 fixture.keyspace.reclaim();
+                fixture.keyspace.compaction().work(0, 50, () -> random.nextInt(200) == 0);
             } else {
                 snapshot();
             }
@@ -305,6 +306,7 @@ class SnapshotModelTest {
             assertThat(run.completed).as("snapshots, seed %d", seed).isGreaterThan(5);
             assertThat(run.evicted).isPositive();
             assertThat(run.expired).isPositive();
+            assertThat(fixture.keyspace.compaction().counts().keyHits().sum()).isPositive();
         }
     }
 }

@@ -3,6 +3,9 @@ package io.granary.slots.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.tier.Seeds;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -55,6 +58,38 @@ class PageAllocatorTest {
         assertThat(pages.dirtyBytes()).as("seed %d", seed).isZero();
         assertThat(pages.usedBytes()).as("seed %d", seed).isEqualTo(PageTable.PAGE_BYTES);
         pages.free(kept);
+    }
+
+    /** Linux would make a huge page of the rest in the background, and so use memory for the gap again. */
+    @Test
+    void aHugePageWithAGapHasSmallPagesUntilTheGapIsUsedAgain() throws IOException {
+        try (NativeMemory huge = NativeMemory.reserve(1L << 30, MemoryOptions.DEFAULT)) {
+            int before = huge.pages().allocate(3 * HUGE_PAGE / 2 / PageTable.PAGE_BYTES, PageTable.RUN, false);
+            int gap = huge.pages().allocate(1, PageTable.RUN, false);
+            long address = huge.segment().address() + (long) gap * PageTable.PAGE_BYTES;
+            boolean systemHasHugePages = flags(address).contains("hg");
+            huge.pages().free(gap);
+            assertThat(huge.pages().trim()).isTrue();
+            assertThat(huge.trim()).isFalse();
+            assertThat(flags(address).contains("nh")).isEqualTo(systemHasHugePages);
+            assertThat(huge.pages().allocate(1, PageTable.RUN, false)).isEqualTo(gap).isGreaterThan(before);
+            assertThat(huge.trim()).isTrue();
+            assertThat(flags(address).contains("hg")).isEqualTo(systemHasHugePages);
+        }
+    }
+
+    /** The flags that Linux shows for the mapping with an address; none on other systems. */
+    private static List<String> flags(long address) throws IOException {
+        Path mappings = Path.of("/proc/self/smaps");
+        boolean inside = false;
+        for (String line : Files.exists(mappings) ? Files.readAllLines(mappings) : List.<String>of()) {
+            String[] words = line.split("[- ]");
+            if (inside && words[0].equals("VmFlags:")) {
+                return List.of(words);
+            }
+            inside |= !words[0].endsWith(":") && address < Long.parseUnsignedLong(words[1], 16);
+        }
+        return List.of();
     }
 
     private List<Integer> allocate() {

@@ -25,6 +25,8 @@ public final class OperatorTasks {
     private static final double ROOMY = 0.8;
     private static final double MORE = 1.5;
     private static final long MB = 1024 * 1024;
+    /** Flushed keys that take less memory are not worth a command. */
+    private static final long FLUSHED_BYTES_MIN = 10 * MB;
     private static final int DAYS_TO_RENEW = 14;
     private static final int DAYS_BETWEEN_BACKUPS = 2;
     private static final long SECONDS_A_DAY = 86_400;
@@ -222,8 +224,11 @@ public final class OperatorTasks {
         List<NodeReport> emptied = survey.primaries().stream().filter(node -> flushed(node) > node.keys()).toList();
         if (!emptied.isEmpty()) {
             long keys = emptied.stream().mapToLong(OperatorTasks::flushed).sum();
+            long bytes = survey.answering().stream().mapToLong(node -> node.info().number("mem_flushed_keys")).sum();
+            String freeing = bytes < FLUSHED_BYTES_MIN ? ""
+                    : ". If not, " + survey.command("call", "MEMORY PURGE") + " frees " + mb((double) bytes);
             tasks.add(new Finding(Kind.KEYS_FLUSHED, String.format(Locale.ROOT, "FLUSHALL or FLUSHDB has just deleted %,d %s", keys, keys == 1 ? "key" : "keys"),
-                    "If this was a mistake, run " + survey.command("undo", ""),
+                    "If this was a mistake, run " + survey.command("undo", "") + freeing,
                     emptied.stream().map(node -> node.address().toString()).toList(), SlotSet.EMPTY, Urgency.DEADLINE));
         }
     }

@@ -209,6 +209,13 @@ class OperatorTasksTest {
     }
 
     @Test
+    void theMemoryOfFlushedKeysCanBeFreed() {
+        String kept = "flushed_keys_kept:5\nmem_flushed_keys:104857600";
+        assertFirstLine(primaryAndReplica(kept, "master_link_status:up\n" + kept), "FLUSHALL or FLUSHDB has just deleted 5 keys. "
+                + "If this was a mistake, run granary undo a:7001. If not, granary call a:7001 MEMORY PURGE frees 200mb");
+    }
+
+    @Test
     void aPrimaryThatWasFilledAgainNeedsNoUndo() {
         Survey survey = twoPrimaries("flushed_keys_kept:9", "flushed_keys_kept:10");
         assertFirstLine(new Survey(survey.reports().stream().map(node -> new NodeReport(node.address(), null, false, node.self(), node.known(),

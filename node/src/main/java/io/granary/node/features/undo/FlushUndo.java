@@ -7,6 +7,7 @@ import static io.granary.slots.command.CommandFlag.NO_MULTI;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.NodeCall;
@@ -36,7 +37,10 @@ public final class FlushUndo implements NodeFeature {
 
     /** The node gives the keys up when less than this part of the machine's memory is available. */
     private static final int SPARE_SHARE = 16;
-    /** Above this part of the machine's memory, the node keeps only the largest flush. Some programs flush again and again. */
+    /**
+     * Above this part of the machine's memory, or above {@code maxmemory}, the node keeps only the largest flush. Some programs flush again
+     * and again.
+     */
     private static final int SHARE_OF_SEVERAL = 4;
     private static final int JOIN_MS = 10_000;
     /** Where UNDO FLUSHALL has an option. */
@@ -46,6 +50,7 @@ public final class FlushUndo implements NodeFeature {
     private final FlushedKeys flushed;
     private final NodeCondition condition;
     private final LongSetting seconds;
+    private final LongSetting maxmemory;
     private final LongSupplier availableBytes;
     private final long memoryBytes;
     private final Services services;
@@ -68,16 +73,17 @@ public final class FlushUndo implements NodeFeature {
             Supplier<MovedKeys> moved, Runnable changed, Clock clock, Faults faults, NodeLog log) {}
 
     /**
-     * @param seconds how long the keys are kept
      * @param memoryBytes the memory of the machine
      * @param availableBytes how much of it is available now
      */
     public FlushUndo(
-            Keyspace keyspace, NodeCondition condition, LongSetting seconds, long memoryBytes, LongSupplier availableBytes, Services services) {
+            Keyspace keyspace, NodeCondition condition, Configuration configuration, long memoryBytes, LongSupplier availableBytes,
+            Services services) {
         this.keyspace = keyspace;
         this.flushed = keyspace.flushed();
         this.condition = condition;
-        this.seconds = seconds;
+        this.seconds = configuration.number("undo-flush-seconds");
+        this.maxmemory = configuration.number("maxmemory");
         this.availableBytes = availableBytes;
         this.memoryBytes = memoryBytes;
         this.services = services;
@@ -185,7 +191,7 @@ public final class FlushUndo implements NodeFeature {
         if (flushed.bytes() > 0 && !isRunning()) {
             long nowMs = services.clock().unixMs();
             flushed.giveUp(isMemoryNeeded() ? nowMs : nowMs - seconds.value() * 1000);
-            flushed.limit(memoryBytes / SHARE_OF_SEVERAL);
+            flushed.limit(Math.min(memoryBytes / SHARE_OF_SEVERAL, maxmemory.value() == 0 ? Long.MAX_VALUE : maxmemory.value()));
         }
     }
 

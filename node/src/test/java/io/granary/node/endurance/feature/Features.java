@@ -27,6 +27,7 @@ public final class Features {
                 new FollowedServer(FollowedServer.LAST),
                 new Histories(true),
                 new MemoryGroups(),
+                new MovingMemory(),
                 new NewerTypes(),
                 new PubSub(),
                 new RepeatedRequests(),
