@@ -69,6 +69,18 @@ class LuaEngineTest {
         assertEquals("not enough memory", assertThrows(LuaError.class, () -> engine.run(function)).getMessage());
     }
 
+    @Test
+    void aLongStringIsBuiltFromPartsOfAnySize() {
+        LuaEngine engine = new LuaEngine(new ScriptRunner.Host());
+        assertEquals(true, engine.run(function(engine, """
+                local parts, whole = {}, ''
+                for i = 1, 40 do
+                    parts[i] = string.rep(string.char(64 + i), i % 8 == 0 and 300000 or i ^ 3)
+                    whole = whole .. parts[i]
+                end
+                return table.concat(parts) == whole and cjson.decode(cjson.encode(whole)) == whole""")));
+    }
+
     /** Few steps can allocate much: without a check, large constructors would fill the heap. */
     @Test
     void theHostIsCalledAfterSomeMegabytesOfSmallTables() {

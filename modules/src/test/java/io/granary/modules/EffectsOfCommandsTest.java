@@ -651,6 +651,15 @@ class EffectsOfCommandsTest {
             """);
     }
 
+    /** A replica with a smaller heap, or of an older release, would refuse the path. */
+    @Test
+    void aChangeThatVisitsVeryManyValuesIsSentAsTheDocument() {
+        node.record();
+        effects("JSON.SET j $ [{\"a\":1}" + ",true".repeat(100_000) + "]");
+        assertThat(effects("JSON.NUMINCRBY j $[0].a 1")).startsWith("JSON.NUMINCRBY");
+        assertThat(effects("JSON.NUMINCRBY j $[*].a 1")).startsWith("JSON.SET j $ [{\"a\":3},true,");
+    }
+
     /** Replicas need to know nothing of suggestions. */
     @TestFactory
     Stream<DynamicTest> suggestionsAreFieldsOfHashes() {

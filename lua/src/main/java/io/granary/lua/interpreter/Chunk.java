@@ -11,8 +11,9 @@ public final class Chunk {
 
     private static final Cell[] NO_UPVALUES = {};
 
-    /** The syntax tree and the nodes of very dense code take so many bytes for each byte of its text. */
-    private static final int BYTES_PER_CHARACTER = 32;
+    /** What the syntax tree and the nodes take for a token, at most; and the copies of a name or a string for each of its characters. */
+    private static final int BYTES_PER_TOKEN = 72;
+    private static final int BYTES_PER_CHARACTER = 5;
 
     private final FunctionCode code;
 
@@ -30,9 +31,18 @@ public final class Chunk {
         return parse(text, name, 0);
     }
 
-    /** The memory that {@link #parse} may need for a text, in bytes. */
+    /** The memory that {@link #parse} may need for a text, in bytes. Each word and each other sign may be a token. */
     public static long bytesToParse(LuaString text) {
-        return (long) text.length() * BYTES_PER_CHARACTER;
+        long tokens = 0;
+        boolean inWord = false;
+        for (byte character : text.bytes()) {
+            boolean ofWord = Character.isLetterOrDigit(character) || character == '_';
+            if (ofWord ? !inWord : character > ' ') {
+                tokens++;
+            }
+            inWord = ofWord;
+        }
+        return tokens * BYTES_PER_TOKEN + (long) text.length() * BYTES_PER_CHARACTER;
     }
 
     /** @param levels the number of levels of syntax that are already used up */

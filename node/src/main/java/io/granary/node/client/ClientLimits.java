@@ -17,9 +17,9 @@ public final class ClientLimits {
 
     /**
      * The arguments of one request. Their positions are on the heap, with 8 bytes for each. Redis before version 7 allowed a
-     * million, which needs a heap of 64 MB.
+     * million, which needs a heap of 128 MB.
      */
-    private static final int ARGUMENTS_MAX = (int) Math.min(4 * 1024 * 1024, Runtime.getRuntime().maxMemory() / 64);
+    private static final int ARGUMENTS_MAX = (int) Math.min(4 * 1024 * 1024, Runtime.getRuntime().maxMemory() / 128);
 
     /** The indexes of two client classes in {@code client-output-buffer-limit}. */
     private static final int NORMAL = 0;

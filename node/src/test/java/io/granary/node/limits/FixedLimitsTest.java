@@ -7,12 +7,12 @@ import static io.granary.node.limits.Requests.error;
 import static io.granary.node.limits.Requests.firstError;
 import static io.granary.node.limits.Requests.names;
 import static io.granary.node.limits.Requests.reply;
+import static io.granary.node.limits.Requests.takeAllSlots;
 import static io.granary.node.limits.Requests.text;
 import static io.granary.node.limits.Requests.unless;
 import static io.granary.node.limits.Requests.words;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
@@ -29,7 +29,8 @@ import org.junit.jupiter.api.TestFactory;
 /** Tries each limit of the manual that does not depend on the heap. Each attempt has a new node. */
 final class FixedLimitsTest {
 
-    private static final Set<String> LARGE = Set.of("scripts of `SCRIPT LOAD`", "results of `FT.SUGGET`", "results of `VSIM`");
+    private static final String REPLY = "reply of `FT.AGGREGATE`, or of `FT.SEARCH` in a cluster";
+    private static final Set<String> LARGE = Set.of(REPLY, "scripts of `SCRIPT LOAD`", "results of `FT.SUGGET`", "results of `VSIM`");
     private static final String DICTIONARY = "words in a dictionary of a cluster";
 
     @TestFactory
@@ -53,6 +54,7 @@ final class FixedLimitsTest {
         return switch (row.limit()) {
             case "unfinished request", "unsent messages of a subscriber", "all arguments of `CONFIG` or `ACL`", "arguments of `FT.CREATE`",
                     "fields of one keyspace event" -> 4 * KB;
+            case REPLY -> MB;
             default -> 0;
         };
     }
@@ -103,6 +105,8 @@ final class FixedLimitsTest {
                 case "points of a shape" -> find("f GEOSHAPE FLAT", "*", "f",
                         each(size - 1, i -> i + " " + i * i).collect(joining(",", "POLYGON((", ",0 0))")));
                 case "rows of a search" -> create("f TAG") + error(client, words("FT.SEARCH i * LIMIT 0 " + size));
+                case REPLY -> create("n TAG") + firstError(client, 512, i -> words("HSET k" + i + " n v f", text((size + i) / 512)))
+                        + error(client, words("FT.AGGREGATE i * LOAD *"));
                 case "synonyms of an index" -> create("f TEXT") + error(client, words("FT.SYNUPDATE i g", each(size, i -> "w" + i)));
                 case DICTIONARY -> addToDictionary(size);
                 case "open cursors of an index" -> openCursors(size);
@@ -187,8 +191,7 @@ final class FixedLimitsTest {
         }
 
         private String addToDictionary(long count) {
-            reply(client, words("CLUSTER ADDSLOTSRANGE 0 16383"));
-            await().until(() -> client.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+            takeAllSlots(client);
             return error(client, words("FT.DICTADD d", each(count, i -> "w" + i)));
         }
 

@@ -1,6 +1,7 @@
 package io.granary.node.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.Wire;
 import io.granary.resp.Frame;
@@ -69,6 +70,12 @@ final class Requests {
             }
         }
         return errors.isEmpty() ? "" : errors.getFirst();
+    }
+
+    /** Makes a cluster of the client's node alone. */
+    static void takeAllSlots(Wire client) {
+        reply(client, words("CLUSTER ADDSLOTSRANGE 0 16383"));
+        await().until(() -> client.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
     }
 
     static String unless(boolean worked) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** Fills the heap of a separate process, which then has nothing to do. */
+/** Fills the heap of a separate process, which then has to give the memory back. */
 @Timeout(60)
 @EnabledOnOs(OS.LINUX)
 @Tag("system")
@@ -40,7 +40,9 @@ class IdleMemoryTest {
                     listening.run();
                     Thread.ofPlatform().daemon().start(() -> {
                         while (Machine.residentBytes() > before - expected) {
-                            pause();
+                            if (!arguments[0].equals("busy")) {
+                                pause();
+                            }
                         }
                         shutdown.request(Shutdown.Wish.of("", () -> { }));
                     });
@@ -59,11 +61,11 @@ class IdleMemoryTest {
             System.exit(new ServerProcess(factory, System.out, System.err, 200).run("--port", "1"));
         }
 
-        /** Leaves garbage behind: more than the young generation holds, or 100 MB that have reached the old generation. */
+        /** Leaves garbage behind: more than the young generation holds, or garbage that has reached the old generation. */
         private static void fill(String generation) {
             boolean young = generation.equals("young");
             List<byte[]> objects = new ArrayList<>();
-            for (int i = 0; i < 100 * MB / OBJECT_BYTES; i++) {
+            for (int i = 0; i < (generation.equals("busy") ? 200 : 100) * MB / OBJECT_BYTES; i++) {
                 if (young) {
                     objects.clear();
                 }
@@ -104,6 +106,12 @@ class IdleMemoryTest {
         } catch (IOException failure) {
             return failure.toString();
         }
+    }
+
+    /** Otherwise the garbage would grow to a quarter of the machine. */
+    @Test
+    void aBusyProcessCollectsMuchGarbage() throws IOException, InterruptedException {
+        awaitLessMemory("busy", 100);
     }
 
     @Test

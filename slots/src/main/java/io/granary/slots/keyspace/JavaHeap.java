@@ -19,11 +19,14 @@ public final class JavaHeap {
     /** The end of each error about the heap. */
     public static final String ADVICE = "Start the node with a larger GRANARY_HEAP";
 
-    /** The part of the old generation that requests may fill. */
-    private static final double FULL = 0.85;
+    /** The part of the old generation that stays free. */
+    private static final double RESERVE = 0.15;
 
-    /** The part that large scripts may fill. It leaves room for small scripts and for other requests. */
-    private static final double FULL_FOR_SCRIPTS = 0.75;
+    /** The part that large scripts leave free. So they leave room for small scripts and for other requests. */
+    private static final double RESERVE_OF_SCRIPTS = 0.25;
+
+    /** A larger old generation has the same reserve as one of this size. */
+    private static final long RESERVING_BYTES_MAX = 1L << 30;
 
     private static final List<MemoryPoolMXBean> OLD_GENERATIONS = ManagementFactory.getMemoryPoolMXBeans().stream()
             .filter(pool -> pool.getType() == MemoryType.HEAP)
@@ -33,33 +36,37 @@ public final class JavaHeap {
 
     /** Whether there is room for so many further bytes. */
     public static boolean hasRoom(long bytes) {
-        return hasRoom(bytes, FULL, false);
+        return hasRoom(bytes, RESERVE, false);
     }
 
     /** Whether there is room for so many further bytes of a script that is already large. Such a script may keep all young objects, too. */
     public static boolean hasRoomForLargeScript(long bytes) {
-        return hasRoom(bytes, FULL_FOR_SCRIPTS, true);
+        return hasRoom(bytes, RESERVE_OF_SCRIPTS, true);
     }
 
-    private static boolean hasRoom(long bytes, double level, boolean withYoung) {
-        if (bytes > Runtime.getRuntime().maxMemory() * level) {
+    private static boolean hasRoom(long bytes, double reserve, boolean withYoung) {
+        if (bytes > usable(Runtime.getRuntime().maxMemory(), reserve)) {
             return false;
         }
-        if (fits(bytes, level, withYoung)) {
+        if (fits(bytes, reserve, withYoung)) {
             return true;
         }
         System.gc();
-        return fits(bytes, level, withYoung);
+        return fits(bytes, reserve, withYoung);
     }
 
-    private static boolean fits(long bytes, double level, boolean withYoung) {
+    private static boolean fits(long bytes, double reserve, boolean withYoung) {
         for (MemoryPoolMXBean pool : OLD_GENERATIONS) {
             MemoryUsage old = pool.getUsage();
             long used = withYoung ? Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory() : old.getUsed();
-            if (old.getMax() > 0 && used + bytes > old.getMax() * level) {
+            if (old.getMax() > 0 && used + bytes > usable(old.getMax(), reserve)) {
                 return false;
             }
         }
         return true;
+    }
+
+    private static long usable(long bytes, double reserve) {
+        return bytes - (long) (Math.min(bytes, RESERVING_BYTES_MAX) * reserve);
     }
 }

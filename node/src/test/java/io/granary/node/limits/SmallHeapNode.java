@@ -1,0 +1,51 @@
+package io.granary.node.limits;
+
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.Main;
+import io.granary.node.conformance.Wire;
+import io.granary.node.embedded.NodePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A node in a process of its own, with the heap that it has in a container of 256 MB. The process ends if the heap is full. */
+final class SmallHeapNode implements AutoCloseable {
+
+    static final int EVENT_LOOPS = 4;
+
+    private static final String JVM_OPTIONS = """
+            -XX:+UseSerialGC -Xms24m -Xmn16m -Xmx64m -XX:MaxDirectMemorySize=4g -XX:+UseCompactObjectHeaders -XX:+ExitOnOutOfMemoryError
+            -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
+            --add-opens=java.base/java.nio=ALL-UNNAMED --add-exports=java.base/jdk.internal.vm=ALL-UNNAMED""";
+
+    private final int port = NodePorts.next();
+    private final Path log;
+    private final Process process;
+
+    /** Starts the process, and does not wait for it. */
+    SmallHeapNode(Path folder, String... directives) throws IOException {
+        log = folder.resolve("log");
+        List<String> command = new ArrayList<>(List.of(ProcessHandle.current().info().command().orElseThrow()));
+        command.addAll(List.of(JVM_OPTIONS.split("\\s+", -1)));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Main.class.getName(), "--port", Integer.toString(port),
+                "--bind", "127.0.0.1", "--dir", folder.toString(), "--save", "", "--io-threads", Integer.toString(EVENT_LOOPS)));
+        command.addAll(List.of(directives));
+        process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    }
+
+    void awaitStart() {
+        await().until(() -> Files.readString(log).contains("Ready to accept connections"));
+    }
+
+    Wire connect() {
+        return Wire.to(port);
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+}

@@ -1,0 +1,204 @@
+package io.granary.node.limits;
+
+import static io.granary.node.limits.Requests.KB;
+import static io.granary.node.limits.Requests.MB;
+import static io.granary.node.limits.Requests.each;
+import static io.granary.node.limits.Requests.error;
+import static io.granary.node.limits.Requests.firstError;
+import static io.granary.node.limits.Requests.names;
+import static io.granary.node.limits.Requests.reply;
+import static io.granary.node.limits.Requests.takeAllSlots;
+import static io.granary.node.limits.Requests.text;
+import static io.granary.node.limits.Requests.words;
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.conformance.Wire;
+import io.granary.node.limits.LimitsPage.Row;
+import io.granary.resp.Frame;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tries each limit of the manual that is a part of the heap, and requests that would fill the heap. */
+@Tag("system")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class SmallHeapTest {
+
+    private static final String REPLY_OF_NODE = "reply of one node to a search in a cluster";
+    private static final String EVERYTHING = "everything together, also the keys of blocked clients and the prefixes of tracking";
+
+
+    private SmallHeapNode node;
+    private SmallHeapNode cluster;
+    private long heapBytes;
+
+    @BeforeAll
+    void start(@TempDir Path folder, @TempDir Path ofCluster) throws IOException {
+        node = new SmallHeapNode(folder);
+        cluster = new SmallHeapNode(ofCluster, "--cluster-enabled", "yes");
+        node.awaitStart();
+        cluster.awaitStart();
+        try (Wire client = cluster.connect()) {
+            takeAllSlots(client);
+        }
+        try (Wire client = node.connect()) {
+            heapBytes = Long.parseLong(reply(client, "INFO", "jvm").text().replaceAll("(?s).*jvm_heap_max:(\\d+).*", "$1"));
+            assertThat(firstError(client, 4000, _ -> words("RPUSH jobs", text(10 * KB)))).isEmpty();
+            reply(client, "SETRANGE", "string", Integer.toString(70 * MB), "x");
+        }
+    }
+
+    @AfterAll
+    void stop() {
+        node.close();
+        cluster.close();
+    }
+
+    @TestFactory
+    Stream<DynamicTest> eachLimitIsAsTheManualSays() {
+        return LimitsPage.rows().stream().filter(Row::ofHeap).map(row -> DynamicTest.dynamicTest(row.limit(),
+                () -> row.check(heapBytes, slack(row), size -> {
+                    try (Wire client = (row.limit().equals(REPLY_OF_NODE) ? cluster : node).connect()) {
+                        return refusal(client, row.limit(), size);
+                    }
+                })));
+    }
+
+    /**
+     * The sizes of rows are estimated. The limits of the whole heap leave out the young generation, and count the node's own objects. The
+     * class path of the tests doubles these.
+     */
+    private static long slack(Row row) {
+        return switch (row.limit()) {
+            case "watched keys" -> 1;
+            case REPLY_OF_NODE -> 4 * KB;
+            case "rows and groups of running searches" -> 10 * MB;
+            case "values of running scripts and functions", EVERYTHING -> 32 * MB;
+            default -> 0;
+        };
+    }
+
+    private static String refusal(Wire client, String limit, long size) {
+        return switch (limit) {
+            case "subscriptions" -> andReset(client, error(client, words("SUBSCRIBE", names(size, 256))));
+            case "watched keys" -> andReset(client, error(client, words("WATCH", names((size + 1) / 2, 384 / 2))));
+            case "fields of `HIMPORT PREPARE`" -> andReset(client, error(client, words("HIMPORT PREPARE s", names(size - 128 - 1, 128))));
+            case "rows and groups of running searches" -> search(client, names(size, 0), "FT.AGGREGATE i * LOAD 1 f GROUPBY 1 @f");
+            case REPLY_OF_NODE -> search(client, Stream.of(text(size)), "FT.SEARCH i *");
+            case "values of running scripts and functions" -> error(client, "EVAL", "return #string.rep('x', ARGV[1])", "0", "" + size);
+            case "arguments of one `redis.call`" -> error(client, "EVAL", """
+                    local keys, left = {}, ARGV[1] - #'EXISTS'
+                    local key = string.rep('x', 2^20)
+                    while left > 0 do keys[#keys + 1], left = key:sub(1, left), left - #key end
+                    return redis.call('EXISTS', unpack(keys))""", "0", "" + size);
+            case "text of a script" -> error(client, "EVAL", "--" + text(size - 2), "0");
+            case "code of a library" -> load(client, Stream.of(text(size)));
+            case "code of all libraries" -> load(client, each(20, i -> text((size + i) / 20 - (i < 19 ? 500 : 0))));
+            case "values that a JSON path with `..`, `*` or a filter visits" ->
+                    error(client, "JSON.SET", "json", "$", each(size - 1, _ -> "true").collect(joining(",", "[", "]")))
+                            + error(client, "JSON.GET", "json", "$[*]");
+            case "arguments of a request" -> announceKeys(client, size);
+            case EVERYTHING -> error(client, words("BLPOP", Stream.concat(names(size, 0), Stream.of("0.001"))));
+            default -> throw new AssertionError("no test tries the limit of " + limit);
+        };
+    }
+
+    /** Gives back what the client has taken. */
+    private static String andReset(Wire client, String refusal) {
+        client.request("RESET");
+        await().pollInSameThread().until(() -> client.frame().equals(new Frame.SimpleString("RESET")));
+        return refusal;
+    }
+
+    /** Searches in hashes with these texts. */
+    private static String search(Wire client, Stream<String> texts, String request) {
+        reply(client, words("FT.CREATE i PREFIX 1 row: SCHEMA n NUMERIC"));
+        List<String> values = texts.toList();
+        assertThat(firstError(client, values.size(), i -> words("HSET row:" + i + " n 1 f", values.get(i)))).isEmpty();
+        String refusal = error(client, words(request));
+        reply(client, words("FT.DROPINDEX i DD"));
+        return refusal;
+    }
+
+    /** Loads libraries that are as long as these texts. */
+    private static String load(Wire client, Stream<String> texts) {
+        List<String> refusals = new ArrayList<>();
+        texts.forEach(text -> {
+            String code = "#!lua name=l%1$d\nredis.register_function('f%1$d', function() end)--".formatted(refusals.size());
+            refusals.add(error(client, "FUNCTION", "LOAD", code + text.substring(code.length())));
+        });
+        reply(client, "FUNCTION", "FLUSH");
+        return String.join("", refusals);
+    }
+
+    /** The node refuses a request when it reads the number of its arguments. */
+    private static String announceKeys(Wire client, long count) {
+        client.send("*" + count + "\r\n");
+        if (client.isSilent(100)) {
+            client.send("$6\r\nEXISTS\r\n" + "$1\r\nk\r\n".repeat((int) count - 1));
+        }
+        return client.frame() instanceof Frame.ErrorFrame error ? error.message() : "";
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "return #redis.call('LRANGE', 'jobs', 0, -1)",
+        "return #redis.call('GET', 'string')",
+        "local t = {} for i = 1, 9 do t[i] = redis.call('GETRANGE', 'string', 0, 2e7) end",
+        "return #cjson.decode('[' .. string.rep('{},', 2e6) .. '1]')",
+        "local t, s = {}, string.rep('x', 1e6) for i = 1, 99 do t[i] = s end return #cjson.encode(t)",
+        "return #cmsgpack.unpack('\\221\\0\\64\\0\\0' .. string.rep('\\144', 2^22))",
+        "local t, s = {}, string.rep('x', 1e6) for i = 1, 99 do t[i] = s end return #cmsgpack.pack(t)",
+        "local t, s = {}, string.rep('x', 1e6) for i = 1, 999 do t[i] = redis.error_reply(s) end",
+        "local t, s = {}, string.rep('a=a+a ', 2e4) for i = 1, 999 do t[i] = assert(loadstring(s)) end"})
+    void scriptsOfSeveralClientsThatNeedTooMuchGetAnError(String script) throws InterruptedException, ExecutionException {
+        requireRefusals("EVAL", script, "0");
+    }
+
+    @Test
+    void argumentsAndFunctionsCountToo() throws InterruptedException, ExecutionException {
+        requireRefusals("EVAL", "return 1", "0", text(20 * MB), text(20 * MB));
+        try (Wire client = node.connect()) {
+            reply(client, "FUNCTION", "LOAD", """
+                    #!lua name=greedy
+                    local kept = {}
+                    redis.register_function('keep', function() for i = 1, 99 do kept[#kept + 1] = string.rep('x', 1e6) end end)""");
+            requireRefusals("FCALL", "keep", "0");
+            assertThat(client.ask("EVAL", "return #string.rep('x', 2e5)", "0")).as("a small script").isEqualTo("(integer) 200000");
+            reply(client, "FUNCTION", "FLUSH");
+            assertThat(client.ask("EVAL", "return #ARGV[1]", "0", text(17 * MB))).isEqualTo("(integer) " + 17 * MB);
+        }
+    }
+
+    /** Several clients send a request at the same time. */
+    private void requireRefusals(String... request) throws InterruptedException, ExecutionException {
+        try (ExecutorService clients = Executors.newFixedThreadPool(SmallHeapNode.EVENT_LOOPS)) {
+            List<Future<String>> errors = Stream.generate(() -> clients.submit(() -> {
+                try (Wire client = node.connect()) {
+                    return error(client, request);
+                }
+            })).limit(SmallHeapNode.EVENT_LOOPS).toList();
+            for (Future<String> error : errors) {
+                assertThat(error.get()).contains("not enough memory for scripts", "GRANARY_HEAP");
+            }
+        }
+    }
+}
