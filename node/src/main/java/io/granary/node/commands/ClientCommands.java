@@ -210,14 +210,21 @@ public final class ClientCommands {
 
     /** The name, if CLIENT LIST can show it. */
     static String clientName(String name) {
+        requireShort(name);
         if (!showable(name)) {
             throw Errors.err("Client names cannot contain spaces, newlines or special characters.");
         }
         return name;
     }
 
+    private static void requireShort(String name) {
+        if (name.length() > NAME_BYTES_MAX) {
+            throw Errors.err("the name of a client or of its library may have " + NAME_BYTES_MAX + " bytes");
+        }
+    }
+
     private static boolean showable(String text) {
-        return text.length() <= NAME_BYTES_MAX && text.chars().allMatch(c -> c >= '!' && c <= '~');
+        return text.chars().allMatch(c -> c >= '!' && c <= '~');
     }
 
     private static void setInfo(NodeCall call) {
@@ -227,6 +234,7 @@ public final class ClientCommands {
             throw Errors.err("Unrecognized option '" + attribute + "'");
         }
         String value = call.request().toText(3);
+        requireShort(value);
         if (!showable(value)) {
             throw Errors.err(attribute + " cannot contain spaces, newlines or special characters.");
         }

@@ -261,7 +261,7 @@ final class Admission {
             return sub ? Errors.unknownSubcommand(request) : Errors.unknownCommand(request);
         }
         Command<NodeCall> command = unit.command();
-        return command.accepts(request.count()) && command.hasBody() ? null : Errors.wrongArity(command);
+        return command.accepts(request.count()) && command.hasBody() ? null : command.wrongCount(request.count());
     }
 
     /** Refuses DEBUG unless {@code enable-debug-command} allows it. */

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.TestFactory;
 final class FixedLimitsTest {
 
     private static final String REPLY = "reply of `FT.AGGREGATE`, or of `FT.SEARCH` in a cluster";
-    private static final Set<String> LARGE = Set.of(REPLY, "scripts of `SCRIPT LOAD`", "results of `FT.SUGGET`", "results of `VSIM`");
+    private static final Set<String> LARGE = Set.of(REPLY, "scripts of `SCRIPT LOAD`", "results of `FT.SUGGET`");
     private static final String DICTIONARY = "words in a dictionary of a cluster";
 
     @TestFactory
@@ -118,9 +118,6 @@ final class FixedLimitsTest {
                         error(client, words("VADD k REDUCE " + Math.ceilDiv(size, 8 * KB) + " FP32", "0".repeat(32 * KB), "e"));
                 case "filter expression" -> filter("{\"a\":1}", " ".repeat((int) size - 2) + ".a");
                 case "text or list in the attributes" -> filter("{\"a\":\"" + text(size) + "\"}", ".a != 'y'");
-                case "results of `VSIM`" ->
-                        firstError(client, size, i -> words("VADD k VALUES 2 " + i % 1000 + " " + (1 + i / 1000) + " e" + i + " M 4 EF 1"))
-                                + returns(size, "VSIM k VALUES 2 1 1 TRUTH COUNT " + size);
                 default -> throw new AssertionError("no test tries the limit of " + limit);
             };
         }

@@ -368,6 +368,13 @@ public final class Command<C> {
         return arity < 0 ? count >= -arity && count <= argumentsMax : count == arity || count == otherArguments;
     }
 
+    /** The error for a request with a number of arguments that this command does not accept. */
+    public CommandException wrongCount(int count) {
+        return arity < 0 && count > argumentsMax
+                ? Errors.err("a command without keys may have " + argumentsMax + " arguments. Send several requests")
+                : Errors.wrongArity(this);
+    }
+
     public boolean is(CommandFlag flag) {
         return (flagBits & flag.bit()) != 0;
     }
