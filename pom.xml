@@ -767,7 +767,7 @@
         <granary.test.one-jvm>-XX:+TieredCompilation</granary.test.one-jvm>
         <granary.test.one-heap>6g</granary.test.one-heap>
         <granary.tier>soak</granary.tier>
-        <granary.tags>soak | seeded</granary.tags>
+        <granary.tags>soak | seeded | each-server</granary.tags>
         <maven.build.timestamp.format>yyMMddHHmmss</maven.build.timestamp.format>
         <granary.seed>${maven.build.timestamp}</granary.seed>
       </properties>

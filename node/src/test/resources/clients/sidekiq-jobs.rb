@@ -1,4 +1,4 @@
-# Sidekiq: one process adds jobs, also scheduled ones, and runs them.
+# ruby sidekiq-jobs.rb PORT, or the ports of several Sentinels: one process adds jobs, and runs them. Those of the queue `kept` stay.
 require 'sidekiq'
 require 'sidekiq/fetch'
 require 'sidekiq/launcher'
@@ -6,7 +6,8 @@ require 'sidekiq/worker'
 
 Redis.silence_deprecations = true
 $stdout.sync = true
-address = { url: "redis://127.0.0.1:#{ARGV[0]}/4" }
+sentinels = ARGV[0].split(',').map { |port| { host: '127.0.0.1', port: port.to_i } }
+address = sentinels.one? ? { url: "redis://127.0.0.1:#{ARGV[0]}/4" } : { url: 'redis://mymaster/4', sentinels: sentinels }
 Sidekiq.configure_client { |config| config.redis = address }
 Sidekiq.configure_server { |config| config.redis = address }
 Sidekiq.logger = Logger.new(nil)
@@ -29,9 +30,11 @@ options[:fetch] = Sidekiq::BasicFetch.new(options)
 launcher = Sidekiq::Launcher.new(options)
 launcher.run
 number = 0
+done = 0
 until ended
   begin
     number += 1
+    Job.set(queue: 'kept').perform_async("job-#{done + 1}.")
     Job.perform_async(number)
     Job.set(queue: 'low').perform_async(-number)
     found = []
@@ -41,6 +44,7 @@ until ended
       RAN.empty? ? sleep(0.01) : found << RAN.pop
     end
     raise "a job has run twice: #{found}" if found.uniq != found
+    done += 1
     puts 'done'
   rescue StandardError => error
     puts "error #{error.class}: #{error.message}"

@@ -14,6 +14,7 @@ import io.granary.node.features.following.link.LinkServices;
 import io.granary.node.features.search.LinkFile;
 import io.granary.node.features.search.LocalIndexes;
 import io.granary.node.features.search.SearchService;
+import io.granary.node.features.sentinel.SentinelPort;
 import io.granary.node.features.source.KeySources;
 import io.granary.node.features.undo.FlushUndo;
 import io.granary.node.features.undo.MovedKeys;
@@ -42,15 +43,18 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         NodeFeature indexes = new LocalIndexes(
                 storage.keyspace(), base.condition(), node::loops, node::background, base.clock(), linkFile(base, "search-links"));
         NodeFeature undo = undo(base, storage, peers, copies, node);
+        NodeFeature sentinel = new SentinelPort(new SentinelPort.Services(
+                peers::view, peers.nodes(), peers.cluster().endpoints(), clients.registry(), base.tls(), base.clock(), base.log(),
+                base.faults()), base.configuration());
         if (!base.clustered()) {
-            return new Features(List.of(following, sources, indexes, undo), sourcedKeys, null);
+            return new Features(List.of(following, sources, indexes, undo, sentinel), sourcedKeys, null);
         }
         SearchService search = new SearchService(
                 peers.agreement().indexes(), storage.keyspace(), peers::view, base.condition(), peers.nodes(), base.clock(),
                 node::allocator, node::background, () -> node.services().reads(), base.random().split(), base.faults(),
                 linkFile(base, "search-links-cluster"));
         NodeFeature balance = new LoadBalancer(peers::view, peers.nodes(), base.clock(), base.log(), base.faults(), base.configuration());
-        return new Features(List.of(following, sources, indexes, search, undo, balance), sourcedKeys, search.answers());
+        return new Features(List.of(following, sources, indexes, search, undo, balance, sentinel), sourcedKeys, search.answers());
     }
 
     private static NodeFeature following(Foundation base, Storage storage, Clients clients, Peers peers, Copies copies, Node node) {

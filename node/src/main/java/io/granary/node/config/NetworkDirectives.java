@@ -22,6 +22,12 @@ final class NetworkDirectives {
             flag("standalone-port-shared", false,
                     "Lets the nodes of a cluster on one machine listen on the same `standalone-port`. The system then "
                             + "distributes the clients.").fixed().effective(),
+            port("sentinel-port", 0,
+                    "The TCP port at which a node answers as a Sentinel for the servers of `standalone-port`; 0 for none.").effective().ofNode(),
+            port("sentinel-tls-port", 0, "As `sentinel-port`, for encrypted connections.").effective().ofNode(),
+            of("sentinel-names", new SentinelNames(), SentinelNames.FIRST,
+                    "The names by which clients of `sentinel-port` know the standalone servers. The same on all nodes. Further servers are "
+                            + "`mymaster2` and so on.").effective().ofNode(),
             number("tcp-backlog", 0, Integer.MAX_VALUE, 511,
                     "The maximum number of connections that wait to be accepted.").fixed().effective(),
             path("unixsocket", "The path of a Unix socket for clients.").fixed().effective(),

@@ -1,19 +1,13 @@
 package io.granary.node.standalone;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.slots.tier.Programs;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -23,9 +17,6 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("system")
 class FrameworksTest {
-
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
-    private static final int MORE_UNITS = 3;
 
     private static final String RUBY = "ruby";
     /** Not the first one in PATH: only this one knows the packages. */
@@ -55,67 +46,9 @@ class FrameworksTest {
         }
     }
 
-    /** A running program. It prints a line for each unit of its work. */
-    private static final class Running implements AutoCloseable {
-
-        private final Framework framework;
-        private final Process process;
-        private final AtomicInteger done = new AtomicInteger();
-        private final List<String> errors = new ArrayList<>();
-
-        Running(Framework framework, int port) throws IOException {
-            this.framework = framework;
-            ProcessBuilder builder = new ProcessBuilder(
-                    framework.check[0], "src/test/resources/clients/" + framework.program, Integer.toString(port));
-            builder.environment().put("PYTHONDONTWRITEBYTECODE", "1");
-            process = builder.redirectErrorStream(true).start();
-            Thread.ofVirtual().start(this::read);
-        }
-
-        private void read() {
-            try (BufferedReader lines = process.inputReader()) {
-                for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                    if (line.equals("done")) {
-                        done.incrementAndGet();
-                    } else {
-                        synchronized (errors) {
-                            errors.add(line);
-                        }
-                    }
-                }
-            } catch (IOException failure) {
-                throw new UncheckedIOException(failure);
-            }
-        }
-
-        List<String> errors() {
-            synchronized (errors) {
-                return List.copyOf(errors);
-            }
-        }
-
-        void awaitMoreUnits() {
-            int before = done.get();
-            await().atMost(PATIENCE).alias(framework + " goes on").until(() -> !process.isAlive() || done.get() >= before + MORE_UNITS);
-            assertThat(process.isAlive()).as("%s runs: %s", framework, errors()).isTrue();
-        }
-
-        @Override
-        public void close() throws IOException {
-            process.getOutputStream().close();
-            try {
-                if (!process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
-                    process.destroyForcibly();
-                }
-            } catch (InterruptedException _) {
-                Thread.currentThread().interrupt();
-            }
-        }
-    }
-
     @Test
     void theyWorkWithOneAddressWhileTheOwnerChanges() throws IOException, InterruptedException {
-        List<Running> programs = new ArrayList<>();
+        List<ClientProgram> programs = new ArrayList<>();
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "5000")) {
             OwnerChanges changes = new OwnerChanges(cluster);
             // this node never becomes the owner
@@ -123,21 +56,21 @@ class FrameworksTest {
             try {
                 for (Framework framework : Framework.values()) {
                     framework.requireInstalled();
-                    programs.add(new Running(framework, port));
+                    programs.add(new ClientProgram(framework.check[0], framework.program, Integer.toString(port)));
                 }
-                programs.forEach(Running::awaitMoreUnits);
+                programs.forEach(ClientProgram::awaitMoreUnits);
                 changes.move(cluster.node(1));
-                programs.forEach(Running::awaitMoreUnits);
+                programs.forEach(ClientProgram::awaitMoreUnits);
                 changes.failOver();
-                programs.forEach(Running::awaitMoreUnits);
-                for (Running program : programs) {
-                    assertThat(program.errors()).as("%s", program.framework).isEmpty();
+                programs.forEach(ClientProgram::awaitMoreUnits);
+                for (ClientProgram program : programs) {
+                    assertThat(program.errors()).as("%s", program).isEmpty();
                 }
                 EmbeddedNode killed = changes.kill();
-                programs.forEach(Running::awaitMoreUnits);
+                programs.forEach(ClientProgram::awaitMoreUnits);
                 killed.start();
             } finally {
-                for (Running program : programs) {
+                for (ClientProgram program : programs) {
                     program.close();
                 }
             }

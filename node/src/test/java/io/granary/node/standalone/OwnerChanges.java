@@ -11,11 +11,11 @@ import java.time.Duration;
 import java.util.function.Predicate;
 
 /** Gives the slot of the standalone server to other nodes of a cluster. Each method returns when all nodes know the new owner. */
-record OwnerChanges(EmbeddedCluster cluster) {
+public record OwnerChanges(EmbeddedCluster cluster) {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    EmbeddedNode owner() {
+    public EmbeddedNode owner() {
         NodeView owner = cluster.nodes().stream().filter(EmbeddedNode::isRunning).findFirst().orElseThrow().view().owner(0);
         return find(node -> node.id().equals(owner.id()));
     }
@@ -39,7 +39,7 @@ record OwnerChanges(EmbeddedCluster cluster) {
     }
 
     /** Moves the slot to this primary. */
-    void move(EmbeddedNode to) {
+    public void move(EmbeddedNode to) {
         try (Wire operator = Wire.to(owner().port())) {
             assertThat(operator.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", to.id().hex())).isEqualTo("OK");
         }
@@ -47,7 +47,7 @@ record OwnerChanges(EmbeddedCluster cluster) {
     }
 
     /** Lets a replica of the owner take over, as an operator orders it. */
-    void failOver() {
+    public void failOver() {
         EmbeddedNode to = syncedReplica();
         try (Wire operator = Wire.to(to.port())) {
             assertThat(operator.ask("CLUSTER", "FAILOVER")).isEqualTo("OK");
@@ -56,7 +56,7 @@ record OwnerChanges(EmbeddedCluster cluster) {
     }
 
     /** Ends the owner without notice. Returns it. */
-    EmbeddedNode kill() {
+    public EmbeddedNode kill() {
         EmbeddedNode from = owner();
         EmbeddedNode to = syncedReplica();
         from.stop();

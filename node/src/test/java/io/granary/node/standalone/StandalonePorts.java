@@ -22,7 +22,7 @@ public final class StandalonePorts {
     }
 
     /** Opens the port that this directive names. */
-    static int open(EmbeddedNode node, String directive) {
+    public static int open(EmbeddedNode node, String directive) {
         return open(node, directive, 1).getFirst();
     }
 
