@@ -128,7 +128,7 @@ final class BusCodecTest {
         byte[] frame = BusEncoder.encode(heartbeat());
         int hostname = 2256 + 2 * 104;
         ByteBuffer.wrap(frame).putShort(hostname + 4, (short) 4);
-        assertEquals(4, ((BusMessage.Heartbeat) message(frame)).extensions().size());
+        assertEquals(6, ((BusMessage.Heartbeat) message(frame)).extensions().size());
     }
 
     @Test
@@ -148,13 +148,13 @@ final class BusCodecTest {
         refused("ping: epoch 18446744073709551615", frame -> frame.putLong(16, -1));
         refused("ping: not an address", frame -> frame.put(2168, (byte) ' '));
         refused("ping: text without an end", frame -> frame.put(2256 + 48, endless));
-        refused("ping: extension 0 of 12 bytes where 168 are left", frame -> frame.putInt(extension, 12));
-        refused("ping: extension 0 of 0 bytes where 168 are left", frame -> frame.putInt(extension, 0));
-        refused("ping: extension 0 of 4294967288 bytes where 168 are left", frame -> frame.putInt(extension, -8));
+        refused("ping: extension 0 of 12 bytes where 200 are left", frame -> frame.putInt(extension, 12));
+        refused("ping: extension 0 of 0 bytes where 200 are left", frame -> frame.putInt(extension, 0));
+        refused("ping: extension 0 of 4294967288 bytes where 200 are left", frame -> frame.putInt(extension, -8));
         refused("ping: not a hostname", frame -> frame.put(extension + 8, (byte) '/'));
-        refused("ping: extension 5 is missing", frame -> frame.putShort(2214, (short) 6));
-        refused("ping: 48 bytes too many", frame -> frame.putShort(2214, (short) 4));
-        refused("ping: 168 bytes too many", frame -> frame.put(2253, (byte) 0));
+        refused("ping: extension 7 is missing", frame -> frame.putShort(2214, (short) 8));
+        refused("ping: 48 bytes too many", frame -> frame.putShort(2214, (short) 6));
+        refused("ping: 200 bytes too many", frame -> frame.put(2253, (byte) 0));
     }
 
     @Test

@@ -28,6 +28,8 @@ class SlotStatsTest {
         client = Wire.to(node);
         client.ask("CLUSTER", "ADDSLOTS", NAME, "7", "9");
         await().until(() -> client.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+        // a node resets the counters of a new slot at its next tick, or when it is asked for them
+        figures();
     }
 
     @AfterEach

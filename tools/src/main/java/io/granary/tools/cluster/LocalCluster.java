@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -105,10 +106,12 @@ public final class LocalCluster {
     /**
      * Configures the user, the password and further directives of new nodes. Existing nodes keep their configuration, so they must
      * already have these directives.
+     *
+     * @param directives the lines for the node with an address
      */
-    public void configure(Access access, List<String> directives) throws IOException {
+    public void configure(Access access, Function<Address, List<String>> directives) throws IOException {
         for (LocalNode node : nodes) {
-            node.require(directives);
+            node.require(directives.apply(node.address()));
         }
         created.addAll(nodes.stream().filter(LocalNode::isNew).toList());
         String user = Users.DEFAULT.equals(access.user()) ? null : access.user();
@@ -116,7 +119,7 @@ public final class LocalCluster {
             throw new IOException("new nodes need a password for the user " + user + ", whose name has no blanks");
         }
         for (LocalNode node : created) {
-            node.configure(user, access.password(), directives);
+            node.configure(user, access.password(), directives.apply(node.address()));
         }
     }
 

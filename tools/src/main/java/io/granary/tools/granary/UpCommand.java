@@ -23,6 +23,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -58,6 +60,10 @@ final class UpCommand implements Callable<Integer> {
     @Option(names = "--standalone-servers", paramLabel = "N",
             description = "how many servers for applications without cluster support, 1 to 4 (default: as many as before, else 1)")
     private @Nullable Integer standaloneServers;
+
+    @Option(names = "--sentinel-port", paramLabel = "PORT",
+            description = "let new nodes answer as Sentinels: the first node on this port, the others on the following ones")
+    private @Nullable Integer sentinelPort;
 
     @Option(names = "--directive", paramLabel = "LINE",
             description = "a line for the configuration of new nodes, such as 'cluster-databases 16'; may be repeated")
@@ -102,12 +108,16 @@ final class UpCommand implements Callable<Integer> {
         int count = cluster.nodes().size();
         int first = cluster.firstPort();
         Usage.require(spec, cluster.lastPort() <= 55535, "--port must leave room for the bus ports, 10000 above");
+        Usage.require(spec, sentinelPort == null || sentinelPort >= 1 && sentinelPort <= 65535 - (cluster.lastPort() - first),
+                "--sentinel-port must leave room for a port of each node in 1..65535");
+        Map<Address, Address> sentinels = sentinels(cluster);
         Usage.require(spec, timeoutSeconds >= 0, "--timeout must not be negative");
         Screen screen = output.screen(spec);
         Deadline deadline = Deadline.inSeconds(timeoutSeconds);
         Access access = credentials.access(ANSWER_MS_MAX);
 
-        cluster.configure(access, directives);
+        cluster.configure(access, node -> Stream.concat(
+                directives.stream(), Stream.ofNullable(sentinels.get(node)).map(sentinel -> "sentinel-port " + sentinel.port())).toList());
         WayIn wayIn = new WayIn();
         if (rescue) {
             cluster.stop(deadline);
@@ -147,17 +157,34 @@ final class UpCommand implements Callable<Integer> {
                 screen.say("  or        redis-cli -p " + standalonePort + password
                         + "   for applications without cluster support: redis://127.0.0.1:" + standalonePort);
             }
+            if (!sentinels.isEmpty()) {
+                screen.say("  sentinels " + sentinels.values().stream().map(Address::toString).collect(Collectors.joining(",")));
+            }
             screen.say("  look      " + Suggestion.of("status") + data.option() + (credentials.given() ? " --askpass" : ""));
             screen.say("  stop      " + Suggestion.of("down") + data.option());
         } else {
             explain(Survey.of(cluster.addresses(), access), screen);
         }
         Map<String, Object> facts = facts(cluster, standalonePorts, formed, started, seconds);
+        if (!sentinels.isEmpty()) {
+            facts.put("sentinels", sentinels.values().stream().map(Address::toString).toList());
+        }
         if (source != null) {
             facts.put("copiedKeys", copied);
         }
         screen.print(facts);
         return formed ? ExitCode.OK : ExitCode.UNHEALTHY;
+    }
+
+    /** The address at which each node answers as a Sentinel; none without the option. */
+    private Map<Address, Address> sentinels(LocalCluster cluster) {
+        Map<Address, Address> sentinels = new LinkedHashMap<>();
+        if (sentinelPort != null) {
+            for (Address node : cluster.addresses()) {
+                sentinels.put(node, new Address(node.host(), sentinelPort + node.port() - cluster.firstPort()));
+            }
+        }
+        return sentinels;
     }
 
     private void requireUsable(String directive) {
@@ -166,6 +193,7 @@ final class UpCommand implements Callable<Integer> {
                 "--directive needs a name and a value in one line, such as 'maxmemory 1gb'");
         String name = words[0].toLowerCase(Locale.ROOT);
         Usage.require(spec, !OWN_DIRECTIVES.contains(name), "--directive cannot set " + name + ", which this command chooses");
+        Usage.require(spec, !name.equals("sentinel-port"), "each node needs its own sentinel-port: use --sentinel-port");
     }
 
     /** Takes the data of the other cluster. The new cluster must not have data of its own. */

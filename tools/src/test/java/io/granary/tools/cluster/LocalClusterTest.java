@@ -126,7 +126,7 @@ class LocalClusterTest {
     @Test
     void aPortThatIsTakenIsNamedAndNothingIsLeftBehind() throws IOException {
         int port = cluster.addresses().getLast().port();
-        cluster.configure(Access.within(TIMEOUT_MS), List.of());
+        cluster.configure(Access.within(TIMEOUT_MS), _ -> List.of());
         try (ServerSocket _ = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
             assertThatThrownBy(() -> cluster.start(launcher, Deadline.inSeconds(60)))
                     .isInstanceOf(IOException.class).hasMessageContaining("port " + port + " is taken");

@@ -109,12 +109,15 @@ class LauncherTest {
     @Tag("system")
     void newNodesGetDirectivesAndOthersMustHaveThem() throws IOException {
         int port = NodePorts.next();
+        int sentinel = NodePorts.next();
         String quorum = "cluster-write-quorum majority";
         try {
             JsonNode up = json("up", "--nodes", "1", "--port", Integer.toString(port), "--directive", quorum,
-                    "--directive", "cluster-linearizable-reads yes");
+                    "--directive", "cluster-linearizable-reads yes", "--sentinel-port", Integer.toString(sentinel));
             assertThat(up.path("ok").asBoolean()).as(up + Files.readString(errors)).isTrue();
             assertThat(json("call", "127.0.0.1:" + port, "CONFIG", "GET", "cluster-linearizable-reads").toString()).contains("yes");
+            assertThat(up.path("sentinels").get(0).asText()).isEqualTo("127.0.0.1:" + sentinel);
+            assertThat(ask(sentinel, "INFO", "sentinel")).contains("address=127.0.0.1:" + up.path("standalonePort").asInt());
 
             assertThat(json("up", "--directive", quorum).path("ok").asBoolean()).isTrue();
             assertThat(json("up", "--directive", "cluster-databases 4").path("problem").asText()).contains("without 'cluster-databases 4'");

@@ -111,7 +111,7 @@ final class WritingChangesTest {
 
     @Test
     void aKeyThatATransactionOrScriptDeletesNeedsNoRowWhenItIsCreatedAgain() {
-        service.row("m", "row").row("s", "row").row("both", "row").row("other", "row");
+        service.row("m", "row").row("s", "row").row("other", "row");
         assertThat(ask("GET", "late:m")).isEqualTo("row");
         ask("MULTI");
         ask("DEL", "late:m");
@@ -122,11 +122,6 @@ final class WritingChangesTest {
         assertThat(ask("EVAL", "redis.call('DEL', KEYS[1]) return redis.call('APPEND', KEYS[1], 'new')", "1", "late:s")).isEqualTo("3");
         awaitRow("m", "new");
         awaitRow("s", "new");
-        ask("MULTI");
-        ask("UNLINK", "late:both");
-        ask("EVAL", "return redis.call('APPEND', KEYS[1], 'new')", "1", "late:both");
-        assertThat(client.request("EXEC").frame().items()).extracting(Frame::text).containsExactly("0", "3");
-        awaitRow("both", "new");
         // the next transaction knows nothing of the deletions
         service.row("m", "newer");
         ask("PEXPIRE", "late:m", "1");
@@ -134,6 +129,17 @@ final class WritingChangesTest {
         ask("MULTI");
         ask("APPEND", "late:m", "part");
         assertThat(client.request("EXEC").frame().items().getFirst().text()).startsWith("SOURCE late cannot load a key");
+    }
+
+    /** A test of its own: a change stays in the queue of three for a moment after its row was written. */
+    @Test
+    void aScriptInATransactionKnowsWhatTheTransactionHasDeleted() {
+        service.row("both", "row");
+        ask("MULTI");
+        ask("UNLINK", "late:both");
+        ask("EVAL", "return redis.call('APPEND', KEYS[1], 'new')", "1", "late:both");
+        assertThat(client.request("EXEC").frame().items()).extracting(Frame::text).containsExactly("0", "3");
+        awaitRow("both", "new");
     }
 
     @Test
