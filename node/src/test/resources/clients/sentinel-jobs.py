@@ -51,7 +51,7 @@ def celery():
             pass
 
     threading.Thread(target=repeat, args=[unit]).start()
-    app.Worker(pool="solo", quiet=True, without_mingle=True, without_gossip=True, without_heartbeat=True).start()
+    app.Worker(queues=["live"], pool="solo", quiet=True, without_mingle=True, without_gossip=True, without_heartbeat=True).start()
 
 
 threading.Thread(target=end_with_input).start()

@@ -10,7 +10,6 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.command.Errors;
 import io.netty.channel.socket.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -164,7 +163,7 @@ final class SentinelReplies {
             }
             sections.add(text.toString());
         }
-        reply.verbatim("txt", String.join("\r\n", sections).getBytes(StandardCharsets.ISO_8859_1));
+        reply.bulk(String.join("\r\n", sections));
     }
 
     private static boolean asksFor(Request request, String section) {
