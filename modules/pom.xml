@@ -10,7 +10,7 @@
   </parent>
   <artifactId>modules</artifactId>
   <name>Granary modules</name>
-  <description>JSON, Bloom filters, vector sets and search</description>
+  <description>JSON, probabilistic types, vector sets and search</description>
 
   <properties>
     <!-- Random trials of indexes and graphs run for long enough to be optimized. -->

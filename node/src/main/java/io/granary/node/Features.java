@@ -44,8 +44,8 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
                 storage.keyspace(), base.condition(), node::loops, node::background, base.clock(), linkFile(base, "search-links"));
         NodeFeature undo = undo(base, storage, peers, copies, node);
         NodeFeature sentinel = new SentinelPort(new SentinelPort.Services(
-                peers::view, peers.nodes(), peers.cluster().endpoints(), clients.registry(), base.tls(), base.clock(), base.log(),
-                base.faults()), base.configuration());
+                peers::view, peers.nodes(), peers.cluster().endpoints(), clients.registry(), base.tls(), peers.agreement()::isCatchingUp,
+                base.clock(), base.log(), base.faults()), base.configuration());
         if (!base.clustered()) {
             return new Features(List.of(following, sources, indexes, undo, sentinel), sourcedKeys, null);
         }

@@ -228,7 +228,8 @@ final class Export implements Runnable {
         }
         try (NodeConnection asking = services.nodes().open(target)) {
             String status = asking.order(REASON_MS_MAX, "CLUSTER", "SYNCSLOTS", "STATUS", "NAME", job.name());
-            return status.startsWith(SlotMigrations.FAILED) ? status.substring(SlotMigrations.FAILED.length()) : null;
+            boolean refused = status.startsWith(SlotMigrations.FAILED) && !status.startsWith(SlotMigrations.FAILED + Import.CONNECTION_LOST);
+            return refused ? status.substring(SlotMigrations.FAILED.length()) : null;
         } catch (IOException _) {
             return null;   // the lost connection is the reason then
         }

@@ -29,12 +29,14 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,16 +54,20 @@ public final class SentinelPort implements NodeFeature {
     private final Configuration configuration;
     private final Whereabouts whereabouts;
     private final Set<SentinelSession> sessions = new LinkedHashSet<>();
-    /** The servers as the clients were told last. */
+    /** The last place of each server, also while it has no owner. */
+    private final Map<String, Place> announced = new HashMap<>();
     private Map<String, Place> servers = Map.of();
     private @Nullable EventLoopGroup thread;
     private boolean started;
     private volatile boolean serving;
 
-    /** @param view null without cluster mode */
+    /**
+     * @param view null without cluster mode
+     * @param outdated whether the users may have changed while this node was away
+     */
     public record Services(
             Supplier<@Nullable ClusterView> view, NodeConnector nodes, Endpoints endpoints, ClientRegistry registry, NodeTls tls,
-            Clock clock, NodeLog log, Faults faults) {}
+            BooleanSupplier outdated, Clock clock, NodeLog log, Faults faults) {}
 
     public SentinelPort(Services node, Configuration configuration) {
         this.node = node;
@@ -141,8 +147,8 @@ public final class SentinelPort implements NodeFeature {
     }
 
     private void accept(SocketChannel client, boolean secured) {
-        // A node that loads has an old view. Clients ask their next Sentinel if the connection ends.
-        if (!serving || secured && node.tls().certificates() == null || !node.registry().opened(0)) {
+        // A node that starts has an old view and old passwords. Clients ask their next Sentinel if the connection ends.
+        if (!serving || node.outdated().getAsBoolean() || secured && node.tls().certificates() == null || !node.registry().opened(0)) {
             client.close();
             return;
         }
@@ -173,10 +179,9 @@ public final class SentinelPort implements NodeFeature {
 
     /** Takes over the present places of the servers. It runs before each request, so that no subscriber misses a move after a reply. */
     void announceMoves() {
-        Map<String, Place> before = servers;
         servers = whereabouts.servers(view());
         servers.forEach((name, place) -> {
-            Place old = before.get(name);
+            Place old = announced.put(name, place);
             if (old != null && !old.hasAddressesOf(place)) {
                 new ArrayList<>(sessions).forEach(session -> session.moved(name, old, place));
             }

@@ -52,8 +52,8 @@ final class Whereabouts {
     }
 
     /**
-     * The servers for which this node has a port, by their names. This node stands in for an owner that is missing or has no port,
-     * because it passes its clients on.
+     * The servers for which this node has a port, by their names. This node stands in for an owner without a port, because it passes its
+     * clients on. A node that knows no owner, such as one that has left the cluster, leaves the server out: clients then ask another node.
      */
     Map<String, Place> servers(ClusterView view) {
         List<String> names = SentinelNames.of(configuration.text("sentinel-names").value());
@@ -61,8 +61,8 @@ final class Whereabouts {
         for (int server = 0; server < names.size(); server++) {
             Place here = place(view.myself(), "standalone", server);
             NodeView owner = view.owner(StandaloneDatabases.slotOfServer(server));
-            Place there = owner == null ? here : place(owner, "standalone", server);
-            if (here.isOpen()) {
+            if (here.isOpen() && owner != null) {
+                Place there = place(owner, "standalone", server);
                 servers.put(names.get(server), there.isOpen() ? there : here);
             }
         }

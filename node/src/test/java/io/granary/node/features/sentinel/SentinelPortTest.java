@@ -152,6 +152,11 @@ class SentinelPortTest {
             subscribe.addFirst("SUBSCRIBE");
             assertThat(ask(port, subscribe.toArray(String[]::new)).getFirst()).contains("may have 64 channels");
 
+            assertThat(ask(node.port(), "CLUSTER", "DELSLOTS", "0")).containsExactly("OK");
+            await().until(() -> ask(port, "SENTINEL", "MASTERS").isEmpty());
+            assertThat(ask(node.port(), "CLUSTER", "ADDSLOTS", "0")).containsExactly("OK");
+            await().until(() -> ask(port, "ROLE").contains("mymaster"));
+
             // the replies have 7 MB, so the node has to pause
             try (Wire client = Wire.to(port)) {
                 Thread.ofVirtual().start(() -> client.send("SENTINEL MASTERS\r\n".repeat(10_000) + "PING\r\n"));
