@@ -76,7 +76,7 @@ public final class Index implements AutoCloseable {
     }
 
     private static Index of(Definition definition, IndexedKeys indexed, @Nullable Index former) {
-        IndexMemory memory = new IndexMemory(indexed.home().heap());
+        IndexMemory memory = new IndexMemory(indexed.home().heap().memory().fixedHeap());
         try {
             return new Index(definition, indexed, memory, former);
         } catch (CommandException | MemoryExhaustedException refused) {
