@@ -5,6 +5,7 @@ import io.granary.modules.json.path.JsonPath;
 import io.granary.modules.json.path.PathParser;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.memory.MemoryExhaustedException;
 
@@ -31,9 +32,9 @@ final class JsonMsetCommand {
         for (int key = 1; key < call.argc(); key += WORDS) {
             try {
                 plain &= set(call, key);
-            } catch (MemoryExhaustedException full) {
+            } catch (MemoryExhaustedException | CommandException refusal) {
                 repeatDocuments(call, key);
-                throw full;
+                throw refusal;
             }
         }
         if (!plain) {
@@ -54,7 +55,10 @@ final class JsonMsetCommand {
             JsonAssignment assignment;
             try {
                 assignment = assignment(call, key, value);
-            } catch (CommandException _) {
+            } catch (CommandException error) {
+                if (HeapRoom.isFull(error)) {
+                    throw error;
+                }
                 // An earlier value of this request has removed the place.
                 return false;
             }

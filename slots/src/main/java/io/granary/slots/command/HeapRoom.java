@@ -22,6 +22,11 @@ public final class HeapRoom {
         }
     }
 
+    /** Whether an error says that the heap is full at the moment. Such an error says nothing about the request or the data. */
+    public static boolean isFull(CommandException error) {
+        return error.text().equals(FULL.text());
+    }
+
     /** Requires that a size in bytes is within a limit. */
     public static void requireWithin(HeapLimit limit, long bytes) {
         if (bytes > limit.bytes()) {

@@ -58,7 +58,7 @@ public final class PathParser {
         if (request.length(argument) > BYTES_MAX) {
             throw new CommandException("ERR a path may have " + BYTES_MAX + " bytes");
         }
-        if (argument > FEW_ARGUMENTS) {
+        if (argument > FEW_ARGUMENTS && !call.settings().streamed()) {
             HeapRoom.require(request.length(argument) * BYTES_PER_CHARACTER);
         }
         return parse(request.toBytes(argument), call.settings().streamed());

@@ -56,6 +56,9 @@ public final class PathSearch {
         /** Whether a filter has selected a single value. */
         private boolean single;
 
+        /** Whether a filter has copied a text for which a replica may have no room. */
+        private boolean longText;
+
         /** The regular expression that was used last, and its text. */
         private String expression = "";
 
@@ -89,7 +92,7 @@ public final class PathSearch {
     public static Matches all(Document document, JsonPath path) {
         Shared shared = new Shared();
         Matches found = new PathSearch(document, path.steps(), Integer.MAX_VALUE, shared).from(0);
-        found.differFromOldReleases(shared.single || shared.visits > VISITS_OF_ANY_NODE);
+        found.differFromOldReleases(shared.single || shared.longText || shared.visits > VISITS_OF_ANY_NODE);
         return found;
     }
 
@@ -315,11 +318,12 @@ public final class PathSearch {
         };
     }
 
-    private static String text(Document of, long at) {
+    private String text(Document of, long at) {
         of.text(at);
         if (of.textLength() > SHORT_TEXT_BYTES) {
             // the bytes, and characters of up to two bytes
             HeapRoom.require(3L * of.textLength());
+            shared.longText = true;
         }
         byte[] bytes = of.textMemory().asSlice(of.textOffset(), of.textLength()).toArray(Layouts.BYTE);
         return new String(bytes, StandardCharsets.UTF_8);
