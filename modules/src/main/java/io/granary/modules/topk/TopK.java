@@ -10,6 +10,7 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.Layouts;
+import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.MurmurHash;
 import io.granary.slots.memory.NativeSort;
 import io.granary.slots.packed.NativeBytes;
@@ -40,6 +41,11 @@ final class TopK {
     private final TopKHeader header;
     private final SketchValue bytes;
     private final int k;
+    private final int width;
+    private final int depth;
+
+    /** The position of the first bucket. */
+    private final long buckets;
 
     /** @param record the result of a look-up */
     TopK(SlotCall call, long record) {
@@ -48,6 +54,9 @@ final class TopK {
         header = new TopKHeader(call.buffer(SketchValue.HEADER_BUFFER));
         bytes = new SketchValue(call, 1, SketchValue.require(call, record, ValueType.TOP_K, NOT_FOUND), header);
         k = header.k();
+        width = header.width();
+        depth = header.depth();
+        buckets = header.buckets();
     }
 
     TopKHeader header() {
@@ -69,8 +78,7 @@ final class TopK {
     }
 
     private long bucket(int item, int row) {
-        int width = header.width();
-        return header.buckets() + ((long) row * width + Integer.remainderUnsigned(hash(item, row), width)) * TopKHeader.BUCKET_BYTES;
+        return buckets + ((long) row * width + Integer.remainderUnsigned(hash(item, row), width)) * TopKHeader.BUCKET_BYTES;
     }
 
     /** As in Redis, an item of the list does not count with buckets that are below the lowest entry. */
@@ -78,7 +86,7 @@ final class TopK {
         int fingerprint = hash(item, FINGERPRINT_SEED);
         long least = find(item) == NO_ENTRY ? 0 : countOf(0);
         long highest = 0;
-        for (int row = 0; row < header.depth(); row++) {
+        for (int row = 0; row < depth; row++) {
             long tally = bytes.getLong(bucket(item, row));
             if ((int) tally == fingerprint && countIn(tally) >= least) {
                 highest = Math.max(highest, countIn(tally));
@@ -90,26 +98,30 @@ final class TopK {
     /** Counts an item, and replies the item that it has pushed out of the list, or null. If memory runs out, the value does not change. */
     void add(int item, long increment) {
         int fingerprint = hash(item, FINGERPRINT_SEED);
-        int depth = header.depth();
-        // the position and the new tally of each bucket
-        MemorySegment planned = call.buffer(WORK_BUFFER).resize(2L * depth * Long.BYTES);
+        // the tallies as they were
+        MemorySegment before = call.buffer(WORK_BUFFER).resize((long) depth * Long.BYTES);
         long highest = 0;
-        bytes.own(0, header.buckets());
-        for (int row = 0; row < depth; row++) {
-            long bucket = bucket(item, row);
-            bytes.own(bucket, TopKHeader.BUCKET_BYTES);
-            long tally = counted(bytes.getLong(bucket), fingerprint, increment);
-            planned.setAtIndex(LONG, 2L * row, bucket);
-            planned.setAtIndex(LONG, 2L * row + 1, tally);
-            highest = (int) tally == fingerprint ? Math.max(highest, countIn(tally)) : highest;
-        }
-        if (highest >= countOf(0)) {
-            enter(item, tally(fingerprint, highest));
-        } else {
-            call.reply().nullBulk();
-        }
-        for (int row = 0; row < depth; row++) {
-            bytes.setLong(planned.getAtIndex(LONG, 2L * row), planned.getAtIndex(LONG, 2L * row + 1));
+        int row = 0;
+        bytes.own(0, buckets);
+        try {
+            for (; row < depth; row++) {
+                long bucket = bucket(item, row);
+                long old = bytes.getLong(bucket);
+                long tally = counted(old, fingerprint, increment);
+                before.setAtIndex(LONG, row, old);
+                bytes.setLong(bucket, tally);
+                highest = (int) tally == fingerprint ? Math.max(highest, countIn(tally)) : highest;
+            }
+            if (highest >= countOf(0)) {
+                enter(item, tally(fingerprint, highest));
+            } else {
+                call.reply().nullBulk();
+            }
+        } catch (MemoryExhaustedException | CommandException refusal) {
+            while (--row >= 0) {
+                bytes.setLong(bucket(item, row), before.getAtIndex(LONG, row));
+            }
+            throw refusal;
         }
         bytes.writeHeader();
     }
