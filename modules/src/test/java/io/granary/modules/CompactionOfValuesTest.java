@@ -69,6 +69,8 @@ class CompactionOfValuesTest {
                 new Type("", "PHSET @ a/# FIELDS 1 f ~", "PHPATHDEL @ a/#", "PHGETALL @ a/#"),
                 new Type("JSON.SET @ $ {}", "JSON.SET @ $.f# [\"~\"]", "JSON.DEL @ $.f#", "JSON.GET @ $.f#"),
                 new Type("BF.RESERVE @ 0.001 50000", "BF.ADD @ #", "BF.ADD @ x#", "BF.EXISTS @ #"),
+                new Type("TOPK.RESERVE @ 200 2000 3 0.9", "TOPK.ADD @ #~", "TOPK.INCRBY @ x# 3", "TOPK.COUNT @ #~"),
+                new Type("TDIGEST.CREATE @ COMPRESSION 2000", "TDIGEST.ADD @ # 1# 2# 3# 4# 5#", "TDIGEST.ADD @ -#", "TDIGEST.MAX @"),
                 new Type("CF.RESERVE @ 50000", "CF.ADD @ #", "CF.DEL @ #", "CF.EXISTS @ #"),
                 new Type("CMS.INITBYDIM @ 4000 4", "CMS.INCRBY @ # 1", "CMS.INCRBY @ x# 2", "CMS.QUERY @ #"),
                 new Type("TOPK.RESERVE @ 20 2000 4 0.9", "TOPK.ADD @ #", "TOPK.ADD @ ~", "TOPK.LIST @ WITHCOUNT"),
