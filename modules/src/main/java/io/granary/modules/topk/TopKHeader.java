@@ -28,6 +28,9 @@ public final class TopKHeader extends Header {
     public static final int NAME_OFFSET = 8;
     public static final int NAME_LENGTH = 12;
 
+    /** In an RDB, an entry has 24 bytes, and all entries are one string. */
+    private static final long K_MAX = BYTES_MAX / 24;
+
     private static final int K = 0;
     private static final int WIDTH = 4;
     private static final int DEPTH = 8;
@@ -62,8 +65,8 @@ public final class TopKHeader extends Header {
 
     @Override
     public boolean isValid() {
-        return k() >= 1 && width() >= 1 && depth() >= 1 && (long) width() * depth() <= BYTES_MAX && decay() > 0 && decay() <= 1
-                && namesLength() >= 0 && valueLength() <= BYTES_MAX;
+        return k() >= 1 && k() <= K_MAX && width() >= 1 && depth() >= 1 && (long) width() * depth() <= BYTES_MAX
+                && decay() > 0 && decay() <= 1 && namesLength() >= 0 && valueLength() <= BYTES_MAX;
     }
 
     public int k() {
