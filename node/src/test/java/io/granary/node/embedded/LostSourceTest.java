@@ -3,6 +3,7 @@ package io.granary.node.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.SlotTags;
 import io.granary.slots.transcript.Connection;
@@ -12,16 +13,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.BeforeEach;
 
 /** A slot import whose source is too early, or gives it up at any moment. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("system")
 final class LostSourceTest {
 
     /** Much less than repl-timeout, after which every import without a source ends. */
@@ -31,28 +26,19 @@ final class LostSourceTest {
     private Connection source;
     private Connection target;
 
-    /** All clients of a node share one event loop, so a script can keep it busy. */
-    @BeforeAll
+    /** All clients of a node share one event loop, so a command can keep it busy. */
+    @BeforeEach
     void start() throws IOException {
-        cluster = EmbeddedCluster.start(3, "--io-threads", "1");
+        cluster = EmbeddedCluster.start(3, "--io-threads", "1", "--enable-debug-command", "yes");
         source = Connection.to(cluster.node(0).port());
         target = Connection.to(cluster.node(1).port());
     }
 
-    @AfterAll
+    @AfterEach
     void stop() {
         source.close();
         target.close();
         cluster.close();
-    }
-
-    /** A node begins no import while another migration is running. */
-    @AfterEach
-    void awaitQuiet() {
-        for (Connection node : List.of(source, target)) {
-            await().atMost(SOON).until(() -> node.ask("CLUSTER", "MIGRATION", "STATUS", "ALL").items().stream()
-                    .noneMatch(task -> field(task, "end_time").equals("0")));
-        }
     }
 
     /** A field of a task, or an empty text if the node does not know the task. */
@@ -85,7 +71,7 @@ final class LostSourceTest {
      * The target prepares while writes are paused. When the pause ends, the connection is closing, but its event loop is busy. So the
      * target is ready to answer before the event loop has noticed the end of the connection.
      */
-    @Test
+    @Simulated
     void anImportEndsIfItsConnectionClosesJustBeforeTheAnswer() throws IOException {
         String id = "a".repeat(40);
         try (Connection lost = Connection.to(cluster.node(1).port())) {
@@ -98,16 +84,16 @@ final class LostSourceTest {
                     request("MULTI"),
                     request("CLIENT", "KILL", "ID", client),
                     request("CLIENT", "UNPAUSE"),
-                    request("EVAL_RO", "local e = os.clock() + 1 while os.clock() < e do end return 'busy'", "0"),
+                    request("DEBUG", "SLEEP", "1"),
                     request("EXEC")));
-            assertThat(replies.getLast().items()).extracting(Frame::text).containsExactly("1", "OK", "busy");
+            assertThat(replies.getLast().items()).extracting(Frame::text).containsExactly("1", "OK", "OK");
             assertThat(answer).failsWithin(SOON);
         }
         awaitEnd(target, id, "failed");
     }
 
     /** A target of an earlier release does not notice a connection that closes just before it answers. */
-    @Test
+    @Simulated
     void aCancelledExportTakesTheAnswerOfItsTarget() {
         target.ask("CLIENT", "PAUSE", "60000", "WRITE");
         String id = target.ask("CLUSTER", "MIGRATION", "IMPORT", "2", "2").text();
@@ -121,12 +107,13 @@ final class LostSourceTest {
     }
 
     /** A target without an answer does not hold up the end. */
-    @Test
+    @Simulated
     void anExportCanBeCancelledWhileItsTargetDoesNotAnswer() {
         target.ask("CLIENT", "PAUSE", "60000", "WRITE");
         try {
             String id = target.ask("CLUSTER", "MIGRATION", "IMPORT", "3", "3").text();
-            await().until(() -> field(source, id, "state").equals("syncslots-reply") || field(target, id, "state").equals("syncslots-reply"));
+            await().until(() -> field(source, id, "state").equals("syncslots-reply")
+                    || field(target, id, "state").equals("syncslots-reply"));
             assertThat(source.ask("CLUSTER", "MIGRATION", "CANCEL", "ID", id).text()).isEqualTo("1");
             awaitEnd(source, id, "canceled");
         } finally {
@@ -135,7 +122,7 @@ final class LostSourceTest {
     }
 
     /** After a failover, the target may hear of the new owner later than the client that begins the move. */
-    @Test
+    @Simulated
     void anImportBeginsWhenTheTargetKnowsTheOwner() throws IOException {
         String id = "c".repeat(40);
         String slot = "4";
@@ -153,7 +140,7 @@ final class LostSourceTest {
     }
 
     /** A source runs four exports at a time. Another one that waits for its turn can be cancelled, too. */
-    @Test
+    @Simulated
     void anImportEndsIfItIsCancelledBeforeItsTurnAtTheSource() {
         SlotTags tags = new SlotTags();
         source.ask("CONFIG", "SET", "rdb-key-save-delay", "60000000");
@@ -176,7 +163,7 @@ final class LostSourceTest {
     }
 
     /** The first node needs a greater epoch to take slots from the last one, and a majority has to permit it. */
-    @Test
+    @Simulated
     void slotsCanBeImportedAfterAnImportWithoutAMajority() throws IOException {
         String slot = "16000";
         String refused = "b".repeat(40);

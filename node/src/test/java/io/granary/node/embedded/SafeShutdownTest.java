@@ -3,6 +3,7 @@ package io.granary.node.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
@@ -12,7 +13,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Test;
 
 /** SHUTDOWN SAFE keeps a primary with slots up, and SHUTDOWN FAILOVER lets a replica take over under a writing client. */
 final class SafeShutdownTest {
@@ -22,7 +22,7 @@ final class SafeShutdownTest {
 
     private final Map<String, String> acknowledged = new ConcurrentHashMap<>();
 
-    @Test
+    @Simulated
     void aPrimaryIsNeededUntilAReplicaHasTakenOver() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             EmbeddedNode primary = cluster.node(0);
@@ -51,15 +51,17 @@ final class SafeShutdownTest {
         }
     }
 
-    @Test
+    @Simulated
     void theZoneWithTheFewestPrimariesGetsTheNextOne() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(2, 2)) {
             EmbeddedNode primary = cluster.node(0);
-            List<EmbeddedNode> replicas = cluster.nodes().stream().filter(node -> primary.id().equals(node.view().myself().primary())).toList();
+            List<EmbeddedNode> replicas = cluster.nodes().stream()
+                    .filter(node -> primary.id().equals(node.view().myself().primary())).toList();
             move(cluster.node(1), "crowded");
             move(replicas.getFirst(), "crowded");
             move(replicas.getLast(), "free");
-            await().until(() -> cluster.nodes().stream().allMatch(node -> primary.view().node(node.id()).zone().equals(node.view().myself().zone())));
+            await().until(() -> cluster.nodes().stream()
+                    .allMatch(node -> primary.view().node(node.id()).zone().equals(node.view().myself().zone())));
             try (Connection client = Connection.to(primary.port())) {
                 await().until(() -> client.ask("INFO", "replication").text().split("state=online", -1).length == 3);
             }
@@ -76,7 +78,7 @@ final class SafeShutdownTest {
     }
 
     /** A pause for the shutdown may follow the one for the failover at once. */
-    @Test
+    @Simulated
     void aClientThatIsPausedLearnsOfTheNewPrimary() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1);
                 Connection operator = Connection.to(cluster.node(0).port());

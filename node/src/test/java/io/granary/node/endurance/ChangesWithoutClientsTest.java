@@ -8,6 +8,7 @@ import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.process.StartFailure;
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -33,7 +33,7 @@ class ChangesWithoutClientsTest {
     private static final String SLOT = "0";
 
     /** An operator sees the end of an undo, and repeats it no more. */
-    @Test
+    @Simulated
     void keysThatAnUndoHasBroughtBackOutliveACrash(@TempDir Path folder) throws IOException, StartFailure {
         try (TrialNode node = new TrialNode(folder, List.of("--appendonly", "yes"))) {
             node.start();
@@ -63,7 +63,7 @@ class ChangesWithoutClientsTest {
     }
 
     /** The other server has the key now, and may change it. */
-    @Test
+    @Simulated
     void aKeyThatHasLeftWithMigrateDoesNotComeBackWithACrash(@TempDir Path folder, @TempDir Path other) throws IOException, StartFailure {
         try (TrialNode node = new TrialNode(folder, List.of("--appendonly", "yes")); TrialNode target = new TrialNode(other, List.of())) {
             node.start();
@@ -81,7 +81,7 @@ class ChangesWithoutClientsTest {
     }
 
     /** The source deletes the keys of a slot when the target owns it. */
-    @Test
+    @Simulated
     void keysOfASlotThatHasArrivedOutliveALossOfPower() throws IOException {
         Map<Integer, TrialDisk> disks = new ConcurrentHashMap<>();
         ClusterPlan plan = ClusterPlan.of(2, 0, "--appendonly", "yes")

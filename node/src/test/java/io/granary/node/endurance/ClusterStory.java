@@ -3,6 +3,7 @@ package io.granary.node.endurance;
 import io.granary.node.endurance.feature.ClusterClient;
 import io.granary.node.endurance.feature.Feature;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulation;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -14,6 +15,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -22,7 +24,7 @@ import java.util.stream.Stream;
  * {@code cluster-write-quorum majority}, an acknowledged write is lost only with the disks of a primary and its replica. So at the end
  * the cluster has all of them.
  *
- * <p>A course with faults begins with a silence of a primary that outlasts the node timeout. The play fails if no replica is elected.
+ * <p>A play may begin with a silence of a primary that outlasts the node timeout. It fails if no replica is elected.
  */
 final class ClusterStory {
 
@@ -32,24 +34,26 @@ final class ClusterStory {
     /** Steps that have begun may go on for so long before the faults end. */
     private static final int LAST_STEP_MS = 300;
 
-    private final Course course;
+    private final Conditions conditions;
     private final TrialCluster cluster;
     private final List<Feature> features;
+    private final int restMsMax;
     private final List<String> problems = Collections.synchronizedList(new ArrayList<>());
     /** When each step began, to compare it with the logs of the nodes. */
     private final List<String> timeline = new ArrayList<>();
     private volatile boolean over;
 
-    private ClusterStory(Course course, List<Feature> features) {
-        this.course = course;
+    private ClusterStory(Conditions conditions, List<Feature> features) {
+        this.conditions = conditions;
         this.features = features;
-        cluster = new TrialCluster(course, features.stream().flatMap(feature -> feature.directives().stream()).toList());
+        restMsMax = conditions.restMs() * features.stream().mapToInt(feature -> feature.workers().size()).sum();
+        cluster = new TrialCluster(conditions, features.stream().flatMap(feature -> feature.directives().stream()).toList());
     }
 
     /** Plays the steps, and closes the features. Returns what was wrong; the folder then has the files and logs of the nodes. */
-    static List<String> play(Path folder, Course course, List<Feature> features, List<Step> steps) throws IOException {
+    static List<String> play(Path folder, Conditions conditions, List<Feature> features, List<Step> steps) throws IOException {
         try {
-            ClusterStory story = new ClusterStory(course, features);
+            ClusterStory story = new ClusterStory(conditions, features);
             try (story.cluster) {
                 long begun = System.nanoTime();
                 story.play(steps);
@@ -75,6 +79,11 @@ final class ClusterStory {
         if (problems.isEmpty()) {
             takeWhileClientsWork(steps);
         }
+        if (problems.isEmpty() && Simulation.isRunning()) {
+            // a node notices only at its next ping that a peer has lost its power, and so its half of their connection
+            Pause.ms(TrialCluster.NODE_TIMEOUT_MS);
+            note(cluster.repair());
+        }
         if (problems.isEmpty()) {
             features.forEach(feature -> ask(feature, Feature::check));
             note(cluster.compareReplicas());
@@ -87,8 +96,8 @@ final class ClusterStory {
             try {
                 features.forEach(feature -> feature.workers().forEach(worker -> threads.execute(() -> work(feature, worker))));
                 Pause.ms(FIRST_STEP_MS);
-                if (course.steps().contains(Step.Kind.LONG_SILENCE)) {
-                    replacePrimary(cluster.usedSlot(steps.getFirst()), steps.getFirst().silence());
+                if (conditions.opening() != null) {
+                    replacePrimary(cluster.usedSlot(conditions.opening()), conditions.opening().silence());
                 }
                 for (Step step : steps) {
                     timeline.add(LocalTime.now(ZoneId.systemDefault()) + " " + step + " of " + cluster.ports());
@@ -119,6 +128,7 @@ final class ClusterStory {
 
     private void note(String problem) {
         if (problem != null) {
+            Simulation.note(problem);
             problems.add(problem);
         }
     }
@@ -132,7 +142,7 @@ final class ClusterStory {
         try (ClusterClient client = new ClusterClient(cluster.ports(), cluster.usedSlots(), REPLY_MS_MAX, () -> false)) {
             question.ask(feature, client);
         } catch (IOException | RuntimeException | AssertionError failure) {
-            problems.add(described(feature, failure));
+            note(described(feature, failure));
         }
     }
 
@@ -143,6 +153,10 @@ final class ClusterStory {
                 .filter(place -> place.getClassName().startsWith(name)).findFirst().map(place -> " at " + place).orElse("");
     }
 
+    private void rest() {
+        Pause.ms(ThreadLocalRandom.current().nextInt(restMsMax + 1) + 1);
+    }
+
     /** Lets one client work until the end of the steps. It connects again when its connection has ended. */
     private void work(Feature feature, Feature.Worker worker) {
         boolean worked = false;
@@ -151,17 +165,17 @@ final class ClusterStory {
                 while (!over) {
                     worker.work(client);
                     worked = true;
-                    Pause.ms(1);
+                    rest();
                 }
             } catch (IOException | UncheckedIOException failure) {
                 // the node has ended, and the last request may have run or not
                 boolean noticed = feature.outlivesPlannedChanges() || failure instanceof ClusterClient.UnconfirmedException;
-                if (!over && course == Course.PLANNED && noticed) {
+                if (!over && conditions.course() == Course.PLANNED && noticed) {
                     problems.add(feature.getClass().getSimpleName() + " has noticed a planned change: " + failure);
                 }
-                Pause.ms(1);
+                rest();
             } catch (RuntimeException | AssertionError broken) {
-                problems.add(described(feature, broken));
+                note(described(feature, broken));
             }
         }
         if (!worked && problems.isEmpty()) {

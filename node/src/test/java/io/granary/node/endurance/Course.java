@@ -35,4 +35,16 @@ public enum Course {
     Set<Step.Kind> steps() {
         return steps;
     }
+
+    /** A simulation has further faults. */
+    Set<Step.Kind> simulatedSteps() {
+        Set<Step.Kind> all = EnumSet.copyOf(steps);
+        if (this != PLANNED) {
+            all.addAll(EnumSet.of(Step.Kind.RESET, Step.Kind.SLOW_LINK));
+        }
+        if (steps.contains(Step.Kind.POWER_LOSS)) {
+            all.add(Step.Kind.BLACKOUT);
+        }
+        return all;
+    }
 }

@@ -1,21 +1,23 @@
 package io.granary.node.endurance;
 
 import io.granary.node.endurance.feature.Feature;
+import io.granary.node.simulation.Folders;
+import io.granary.node.simulation.Simulation;
 import io.granary.slots.tier.Tier;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import java.util.function.LongFunction;
-import java.util.stream.Stream;
+import java.util.random.RandomGenerator;
 
 /**
- * Plays one random sequence of steps for each seed. {@code -Dgranary.seed} is the first seed, and {@code -Dgranary.seeds} their number. A
- * seed decides the steps and the features, but not how the threads run, so a failure may need several plays to appear again.
+ * Plays one random sequence of steps for each seed, in a simulation or in real time. {@code -Dgranary.seed} is the first seed, and
+ * {@code -Dgranary.seeds} their number. In real time, a seed decides the steps and the features, but not how the threads run, so a failure
+ * may need several plays to appear again.
  *
  * <p>A failed play leaves the files and logs of its nodes in {@code target/plays}. Its message has the command that plays the seed again.
  */
@@ -26,52 +28,61 @@ public final class Plays {
 
     private Plays() {}
 
-    /** Plays a sequence and returns what was wrong. If something was, the folder has the files and logs of the nodes. */
-    interface Play {
-        List<String> of(Path folder, long seed, List<Step> steps) throws IOException;
+    /** Plays the seed of the running simulation with one node. */
+    static void simulateNode(Path folder) {
+        List<Step> steps = Step.sequence(new SplittableRandom(Simulation.seed()), Step.Kind.OF_ONE_NODE, STEPS);
+        requireNone(Story.play(folder, Simulation.seed(), Simulation.steps(steps)));
     }
 
-    /** As {@link #play}, with a new cluster and new features for each seed. */
+    /** Plays the seed of the running simulation with a cluster. */
+    static void simulateCluster(Path folder, Course course, Function<RandomGenerator, List<Feature>> features) throws IOException {
+        RandomGenerator random = new SplittableRandom(Simulation.seed());
+        List<Step> steps = Step.simulatedSequence(random, course.simulatedSteps(), STEPS);
+        List<Feature> chosen = features.apply(random);
+        Conditions conditions = Conditions.random(course, steps, chosen, random);
+        Simulation.note(conditions.toString());
+        requireNone(ClusterStory.play(folder, conditions, chosen, Simulation.steps(steps)));
+    }
+
+    private static void requireNone(List<String> problems) {
+        if (!problems.isEmpty()) {
+            throw new AssertionError(String.join("\n", problems));
+        }
+    }
+
+    /** Plays some seeds in real time, with a new cluster and new features for each. {@link Tier#SOAK} plays more. */
     public static void ofClusters(int seeds, Course course, LongFunction<List<Feature>> features) {
-        play(seeds, course.steps(), (folder, seed, steps) -> ClusterStory.play(folder, course, features.apply(seed), steps));
-    }
-
-    /** Plays the given number of seeds; {@link Tier#SOAK} plays more. */
-    static void play(int seeds, Set<Step.Kind> kinds, Play play) {
         long first = Long.getLong("granary.seed", 1);
         int count = Integer.getInteger("granary.seeds", Tier.current() == Tier.SOAK ? SEEDS_OF_SOAK : seeds);
         String test = callingTest();
         for (long seed = first; seed < first + count; seed++) {
             System.out.println(test + ": seed " + seed);
             try {
-                play(test, seed, Step.sequence(new SplittableRandom(seed), kinds, STEPS), play);
+                play(test, seed, course, features.apply(seed));
             } catch (IOException failure) {
                 throw new UncheckedIOException(failure);
             }
         }
     }
 
-    private static void play(String test, long seed, List<Step> steps, Play play) throws IOException {
+    private static void play(String test, long seed, Course course, List<Feature> features) throws IOException {
+        List<Step> steps = Step.sequence(new SplittableRandom(seed), course.steps(), STEPS);
         Path plays = Files.createDirectories(Path.of("target", "plays").toAbsolutePath());
         Path folder = Files.createTempDirectory(plays, "seed-" + seed + "-");
-        List<String> problems = play.of(folder, seed, steps);
+        List<String> problems = ClusterStory.play(folder, Conditions.usual(course, steps), features, steps);
         if (!problems.isEmpty()) {
             String named = System.getProperty("granary.features");
-            String features = named == null ? "" : " -Dgranary.features=" + named;
+            String option = named == null ? "" : " -Dgranary.features=" + named;
             String report = """
                     %s
                     steps: %s
                     files and logs: %s
                     to play it again: TEST_OPTS='-Dgranary.seed=%d -Dgranary.seeds=1%s' tools/test '%s'
-                    """.formatted(String.join("\n", problems), steps, folder, seed, features, test);
+                    """.formatted(String.join("\n", problems), steps, folder, seed, option, test);
             Files.writeString(folder.resolve("report"), report);
             throw new AssertionError(report);
         }
-        try (Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
+        Folders.delete(folder);
     }
 
     /** The class and the method of the running test. */

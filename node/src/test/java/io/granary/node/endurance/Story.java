@@ -3,6 +3,7 @@ package io.granary.node.endurance;
 import io.granary.node.endurance.Ledger.Era;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.process.StartFailure;
+import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
@@ -110,6 +111,7 @@ final class Story {
         if (!problems.isEmpty()) {
             return;
         }
+        Simulation.note("step " + step);
         switch (step.kind()) {
             case KILL -> restart(false);
             case POWER_LOSS -> restart(true);
@@ -143,7 +145,8 @@ final class Story {
                     diskFailed = true;
                     disk.failNextSync();
                 }
-                case KILL, POWER_LOSS, SHUTDOWN, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, SHORT_SILENCE, LONG_SILENCE ->
+                case KILL, POWER_LOSS, SHUTDOWN, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, SHORT_SILENCE, LONG_SILENCE, RESET,
+                        SLOW_LINK, BLACKOUT ->
                     throw new IllegalArgumentException(kind + " is no change");
             }
         } catch (IOException | UncheckedIOException _) {

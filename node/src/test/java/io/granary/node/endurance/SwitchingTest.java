@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.process.StartFailure;
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
@@ -17,11 +18,9 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The moments in which the append-only file is turned on, off or rewritten. */
-@Timeout(60)
 class SwitchingTest {
 
     private static final int KEYS = 200;
@@ -67,7 +66,7 @@ class SwitchingTest {
         return folder.resolve("appendonlydir/appendonly.aof.manifest");
     }
 
-    @Test
+    @Simulated
     void theFileGoesOnIfItIsTurnedOffAndOnInOnePipeline() throws IOException, StartFailure {
         node.start("--appendonly", "yes");
         try (Connection client = node.connect()) {
@@ -84,7 +83,7 @@ class SwitchingTest {
         }
     }
 
-    @Test
+    @Simulated
     void waitaofWaitsForTheFirstBase() throws IOException, StartFailure {
         node.start();
         try (Connection client = node.connect()) {
@@ -103,7 +102,7 @@ class SwitchingTest {
         }
     }
 
-    @Test
+    @Simulated
     void theNodeDoesNotShutDownBeforeTheFirstBaseIsComplete() throws IOException, StartFailure {
         node.start();
         try (Connection client = node.connect()) {
@@ -126,7 +125,7 @@ class SwitchingTest {
                 .filter(line -> line.endsWith("type i") || line.endsWith("type b")).map(line -> line.split(" ")[1]).toList();
     }
 
-    @Test
+    @Simulated
     void aRewriteThatIsBeatenByASaveLeavesNoNameOfAMissingFile() throws IOException, StartFailure {
         node.start("--appendonly", "yes");
         try (Connection one = node.connect(); Connection other = node.connect()) {
@@ -168,7 +167,7 @@ class SwitchingTest {
     }
 
     /** The first process has synced nothing, and the second one writes only the last file. */
-    @Test
+    @Simulated
     void aPowerFailureAfterAKillCutsNoFileThatHasSuccessors() throws StartFailure, IOException {
         node.start("--appendonly", "yes", "--appendfsync", "no");
         try (Connection client = node.connect()) {

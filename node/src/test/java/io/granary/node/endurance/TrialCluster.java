@@ -1,40 +1,38 @@
 package io.granary.node.endurance;
 
-import com.sun.management.HotSpotDiagnosticMXBean;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
-import io.granary.node.Surroundings;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNetwork;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
-import io.granary.node.network.PeerProtection;
-import io.granary.node.system.Clock;
+import io.granary.node.simulation.Folders;
+import io.granary.node.simulation.Simulation;
 import io.granary.slots.Slot;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Shards with a replica each, whose nodes are killed, paused, cut off and replaced. Several threads do that at the same time. The first
+ * Shards with replicas, whose nodes are killed, paused, cut off and replaced. Several threads do that at the same time. The first
  * shard may have a node of the last release as a further replica.
  */
 final class TrialCluster implements AutoCloseable {
@@ -52,12 +50,14 @@ final class TrialCluster implements AutoCloseable {
     private static final long LONG_SILENCE_SECONDS_MAX = 6;
     private static final int SLOW_SYNC_MS = 20;
     private static final int DOWN_MS_MAX = 300;
+    private static final int SLOW_LINK_MS_MAX = 300;
+    private static final int FAULTS_PER_LONG_FAULT = 8;
     private static final int MOVED_SLOTS = 100;
     private static final long WAIT_SECONDS = 10;
     private static final long WHOLE_SECONDS = 60;
 
     private final Map<Integer, TrialDisk> disks = new ConcurrentHashMap<>();
-    private final EmbeddedNetwork network = new EmbeddedNetwork(disks.keySet());
+    private final Machines machines = Simulation.isRunning() ? new SimulatedMachines() : new ThisMachine();
     private final Set<Integer> usedSlots = ConcurrentHashMap.newKeySet();
     private final EmbeddedCluster cluster;
     private final Course course;
@@ -68,13 +68,15 @@ final class TrialCluster implements AutoCloseable {
     private final AtomicInteger elections = new AtomicInteger();
     private volatile boolean over;
 
-    TrialCluster(Course course, List<String> directives) {
-        this.course = course;
+    TrialCluster(Conditions conditions, List<String> directives) {
+        course = conditions.course();
         List<String> all = new ArrayList<>(List.of("--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority",
                 "--cluster-node-timeout", Integer.toString(course == Course.PLANNED ? CALM_TIMEOUT_MS : NODE_TIMEOUT_MS),
                 "--enable-debug-command", "yes", "--logfile", "log"));
+        all.addAll(conditions.directives());
         all.addAll(directives);
-        cluster = EmbeddedCluster.start(ClusterPlan.of(SHARDS, 1, all.toArray(String[]::new)).in(this::surroundings));
+        cluster = machines.start(ClusterPlan.of(SHARDS, conditions.replicasEach(), all.toArray(String[]::new)),
+                port -> disks.computeIfAbsent(port, _ -> new TrialDisk()));
         try {
             released = course == Course.WITH_LAST_RELEASE ? ReleasedNode.in(cluster.directory(), all) : null;
         } catch (RuntimeException | AssertionError missing) {
@@ -97,11 +99,6 @@ final class TrialCluster implements AutoCloseable {
         return joined ? null : "the node of the last release does not join the cluster" + views();
     }
 
-    private Surroundings surroundings(int port) {
-        TrialDisk disk = disks.computeIfAbsent(port, _ -> new TrialDisk());
-        return new Surroundings(Clock.SYSTEM, disk, network.of(port), PeerProtection::isPublic, null);
-    }
-
     List<Integer> ports() {
         Stream<Integer> embedded = cluster.nodes().stream().map(EmbeddedNode::port);
         return (released == null ? embedded : Stream.concat(embedded, Stream.of(released.port()))).toList();
@@ -122,8 +119,20 @@ final class TrialCluster implements AutoCloseable {
     /** Takes a step. Returns when it is done, with a message if the node could not go on. */
     String take(Step step) {
         List<Integer> ports = ports();
-        int port = ports.get(step.node() % ports.size());
+        int chosen = ports.get(step.node() % ports.size());
+        int port = step.events() == 0 ? chosen : simulated().awaitEvents(step.events()).orElse(chosen);
+        if (over) {
+            return null;
+        }
+        Simulation.note("step " + step + " at " + port);
         switch (step.kind()) {
+            case BLACKOUT -> {
+                return cluster.nodes().stream().map(node -> CompletableFuture.supplyAsync(() -> end(node, true))).toList().stream()
+                        .map(CompletableFuture::join).filter(Objects::nonNull).findFirst().orElse(null);
+            }
+            case RESET -> simulated().reset(port);
+            case SLOW_LINK ->
+                simulated().slowFor(port, faultMs(SHORT_SILENCE_MS_MAX), ThreadLocalRandom.current().nextInt(SLOW_LINK_MS_MAX));
             case TURN_OFF -> ask(port, "CONFIG", "SET", "appendonly", "no");
             case TURN_ON -> ask(port, "CONFIG", "SET", "appendonly", "yes");
             case SHORT_SILENCE -> silence(port, step.silence(), () -> Pause.ms(ThreadLocalRandom.current().nextInt(SHORT_SILENCE_MS_MAX)));
@@ -141,6 +150,16 @@ final class TrialCluster implements AutoCloseable {
         return null;
     }
 
+    private SimulatedMachines simulated() {
+        return (SimulatedMachines) machines;
+    }
+
+    /** How long a fault lasts. In a simulation, time is cheap, so some faults outlast the node timeout. */
+    private static int faultMs(int usualMs) {
+        RandomGenerator random = ThreadLocalRandom.current();
+        return Simulation.isRunning() && random.nextInt(FAULTS_PER_LONG_FAULT) == 0 ? random.nextInt(2 * NODE_TIMEOUT_MS) : usualMs;
+    }
+
     private String disturb(EmbeddedNode node, Step.Kind kind) {
         TrialDisk disk = disks.get(node.port());
         switch (kind) {
@@ -150,8 +169,8 @@ final class TrialCluster implements AutoCloseable {
             case POWER_LOSS -> {
                 return end(node, true);
             }
-            case FULL_DISK -> disk.fullFor(FAULT_MS);
-            case SLOW_DISK -> disk.slowFor(FAULT_MS, SLOW_SYNC_MS);
+            case FULL_DISK -> disk.fullFor(faultMs(FAULT_MS));
+            case SLOW_DISK -> disk.slowFor(faultMs(FAULT_MS), SLOW_SYNC_MS);
             default -> throw new IllegalArgumentException(kind + " is no step of a cluster");
         }
         return null;
@@ -201,13 +220,12 @@ final class TrialCluster implements AutoCloseable {
                 return null;
             }
             TrialDisk disk = disks.get(node.port());
-            disk.cut();
-            node.stop();
+            machines.kill(node, disk, withoutPower);
             try {
                 if (withoutPower) {
                     disk.losePower(ThreadLocalRandom.current());
                 }
-                Pause.ms(ThreadLocalRandom.current().nextInt(DOWN_MS_MAX));
+                Pause.ms(faultMs(ThreadLocalRandom.current().nextInt(DOWN_MS_MAX)));
                 disk.turnOn();
                 start(node);
                 return null;
@@ -218,11 +236,11 @@ final class TrialCluster implements AutoCloseable {
     }
 
     /** Starts the node, again and again while its disk is full: it refuses to start then. */
-    private static void start(EmbeddedNode node) {
+    private void start(EmbeddedNode node) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
         while (true) {
             try {
-                node.start();
+                machines.start(node);
                 return;
             } catch (IllegalStateException failure) {
                 if (!failure.getMessage().contains(TrialDisk.FULL) || System.nanoTime() - deadline > 0) {
@@ -313,14 +331,14 @@ final class TrialCluster implements AutoCloseable {
         List<Integer> others = ports().stream().filter(other -> other != port).toList();
         for (int other : others) {
             if (silence != Silence.DEAF) {
-                network.cutOneWay(port, other);
+                machines.cutOneWay(port, other);
             }
             if (silence != Silence.MUTE) {
-                network.cutOneWay(other, port);
+                machines.cutOneWay(other, port);
             }
         }
         meanwhile.run();
-        others.forEach(other -> network.heal(port, other));
+        others.forEach(other -> machines.heal(port, other));
     }
 
     /** Does nothing if the node is down or paused already. */
@@ -331,15 +349,7 @@ final class TrialCluster implements AutoCloseable {
             }
             return;
         }
-        EmbeddedNode node = cluster.node(ports().indexOf(port));
-        try {
-            node.pause();
-            meanwhile.run();
-        } catch (IllegalStateException | RejectedExecutionException _) {
-            // another step has ended or paused the node
-        } finally {
-            node.resume();
-        }
+        machines.pause(cluster.node(ports().indexOf(port)), meanwhile);
     }
 
     /**
@@ -385,7 +395,7 @@ final class TrialCluster implements AutoCloseable {
     /** Ends all faults. Returns what is wrong if not all nodes serve then. */
     String repair() {
         over = true;
-        network.heal();
+        ports().forEach(one -> ports().forEach(other -> machines.heal(one, other)));
         for (EmbeddedNode node : cluster.nodes()) {
             synchronized (node) {
                 disks.get(node.port()).full(false);
@@ -457,7 +467,7 @@ final class TrialCluster implements AutoCloseable {
     /** The first internal fault that a node has logged; null if there is none. Only such a message has a stack trace. */
     String loggedFault() throws IOException {
         try (Stream<Path> folders = Files.list(cluster.directory())) {
-            for (Path folder : folders.toList()) {
+            for (Path folder : folders.sorted().toList()) {
                 List<String> lines = Files.readAllLines(folder.resolve("log"), StandardCharsets.ISO_8859_1);
                 for (int i = 2; i < lines.size(); i++) {
                     if (lines.get(i).startsWith("\tat ")) {
@@ -471,17 +481,12 @@ final class TrialCluster implements AutoCloseable {
 
     /** Stops all nodes. The folder gets their files and logs, and what their threads were doing. */
     void keepFiles(Path folder) throws IOException {
-        ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
-                .dumpThreads(folder.resolve("threads").toString(), HotSpotDiagnosticMXBean.ThreadDumpFormat.TEXT_PLAIN);
+        machines.dumpThreads(folder.resolve("threads"));
         if (released != null) {
             released.kill();
         }
         cluster.nodes().forEach(EmbeddedNode::stop);
-        try (Stream<Path> files = Files.walk(cluster.directory())) {
-            for (Path file : files.skip(1).toList()) {
-                Files.copy(file, folder.resolve(cluster.directory().relativize(file)));
-            }
-        }
+        Folders.copy(cluster.directory(), folder);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.granary.node.endurance;
 
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulation;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
 import java.io.Closeable;
@@ -11,10 +12,10 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.random.RandomGenerator;
@@ -28,6 +29,8 @@ final class TrialDisk implements Disk {
     /** What the operating system says when a disk is full. */
     static final String FULL = "No space left on device";
 
+    private static final long BYTES = 100L << 30;
+
     private final Disk files = new FileDisk();
     /** Shared by all changes; held alone by the end of the process, so that no change is half done then. */
     private final ReadWriteLock power = new ReentrantReadWriteLock();
@@ -37,7 +40,7 @@ final class TrialDisk implements Disk {
     private volatile boolean failsNextSync;
 
     /** The length up to which a file is durable, for files that were written. Guarded by this, as the next field. */
-    private final Map<Path, Long> durable = new HashMap<>();
+    private final Map<Path, Long> durable = new TreeMap<>();
     private final List<Naming> namings = new ArrayList<>();
     private int backups;
 
@@ -138,6 +141,7 @@ final class TrialDisk implements Disk {
     // ---- changes ----
 
     private <T> T change(Change<T> change) throws IOException {
+        Simulation.mayStall();
         power.readLock().lock();
         try {
             if (off) {
@@ -251,13 +255,14 @@ final class TrialDisk implements Disk {
         @Override
         public void sync() throws IOException {
             slow();
+            long now = length;
+            // the process may end during a sync
+            file.sync();
             change(() -> {
                 if (failsNextSync) {
                     failsNextSync = false;
                     throw new IOException("Input/output error");
                 }
-                long now = length;
-                file.sync();
                 synced(path, now);
                 return null;
             });
@@ -287,9 +292,9 @@ final class TrialDisk implements Disk {
     @Override
     public void sync(Path file) throws IOException {
         slow();
+        long length = Files.size(file);
+        files.sync(file);
         change(() -> {
-            long length = Files.size(file);
-            files.sync(file);
             synced(file, length);
             return null;
         });
@@ -316,8 +321,8 @@ final class TrialDisk implements Disk {
     @Override
     public void syncDirectory(Path directory) throws IOException {
         slow();
+        files.syncDirectory(directory);
         change(() -> {
-            files.syncDirectory(directory);
             synchronized (this) {
                 List<Naming> made = new ArrayList<>(
                         namings.stream().filter(each -> directory.equals(each.name().getParent())).toList());
@@ -373,6 +378,17 @@ final class TrialDisk implements Disk {
     @Override
     public long size(Path file) throws IOException {
         return files.size(file);
+    }
+
+    /** In an order that does not depend on the file system. */
+    @Override
+    public List<String> list(Path directory) throws IOException {
+        return files.list(directory).stream().sorted().toList();
+    }
+
+    @Override
+    public Space space(Path directory) {
+        return new Space(full ? 0 : BYTES, BYTES);
     }
 
     @Override

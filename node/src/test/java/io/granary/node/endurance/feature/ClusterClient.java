@@ -114,6 +114,11 @@ public final class ClusterClient implements AutoCloseable {
         return askAll(database, words[1], List.of(request(words))).getFirst();
     }
 
+    /** Asks the primary of a key. */
+    Frame askFor(String key, String... words) throws IOException {
+        return askAll(0, key, List.of(request(words))).getFirst();
+    }
+
     /** Runs requests on the keys of one slot as a transaction. Returns their replies, which contain no error. */
     List<Frame> transaction(int database, String key, String[]... requests) throws IOException {
         List<List<byte[]>> all = new ArrayList<>(List.of(request("MULTI")));

@@ -24,6 +24,11 @@ public interface Feature extends AutoCloseable {
         return true;
     }
 
+    /** Whether the clients need shards with replicas. */
+    default boolean needsReplicas() {
+        return false;
+    }
+
     /** Prepares the cluster, before the first step. */
     default void begin(ClusterClient client) throws IOException {}
 

@@ -7,6 +7,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * The table of all features. {@code ContinuousBackupStepsTest} in {@code tools} has one more, because backups belong to that module.
@@ -16,9 +18,16 @@ public final class Features {
     /** So many seeds in a row, from 1 on, play each feature once. With all features in one play, each has too little of the processor. */
     public static final int SEEDS_FOR_ALL = 2;
 
+    private static final int FEW_MAX = 4;
+
     private Features() {}
 
+    /** The web service of {@link Sources} needs real threads. */
     private static List<Feature> all() {
+        return Stream.concat(withoutRealThreads().stream(), Stream.of(new Sources())).toList();
+    }
+
+    private static List<Feature> withoutRealThreads() {
         int standalonePort = NodePorts.next();
         return List.of(
                 new AcknowledgedWrites(),
@@ -27,6 +36,7 @@ public final class Features {
                 new FollowedServer(FollowedServer.LAST),
                 new Histories(true),
                 new MemoryGroups(),
+                new MigratedKeys(),
                 new MovingMemory(),
                 new NewerTypes(),
                 new PubSub(),
@@ -35,12 +45,12 @@ public final class Features {
                 new ShardChannels(),
                 new SharedState(),
                 new Sketches(),
-                new Sources(),
                 new StandaloneChannels(standalonePort),
                 new StandalonePort(standalonePort),
                 new StandaloneScans(standalonePort),
                 new StandaloneScripts(standalonePort),
                 new Tracking(),
+                new WholeScripts(),
                 new WordsAndVectors(),
                 new Zones());
     }
@@ -48,6 +58,11 @@ public final class Features {
     /** The cluster itself follows a server, so that no other client can write. */
     public static List<Feature> following() {
         return List.of(new FollowedServer(0));
+    }
+
+    /** The cluster follows a server, and takes over from it. */
+    public static List<Feature> takingOver() {
+        return List.of(new TakenOverServer());
     }
 
     /** Only the clients of histories, which then have the whole processor, with or without {@code cluster-linearizable-reads}. */
@@ -58,6 +73,14 @@ public final class Features {
     /** The features of a seed, or the features that {@code -Dgranary.features=Databases,NewerTypes} names. */
     public static List<Feature> some(long seed) {
         return some(seed, _ -> true);
+    }
+
+    /** A few features for a simulation, or the features that {@code -Dgranary.features} names. */
+    public static List<Feature> few(RandomGenerator random) {
+        List<Feature> all = new ArrayList<>(withoutRealThreads());
+        Collections.shuffle(all, random);
+        String named = System.getProperty("granary.features");
+        return named == null ? all.subList(0, random.nextInt(FEW_MAX) + 1) : named(all, named);
     }
 
     /** As {@link #some(long)}, but only features that work during upgrades. */

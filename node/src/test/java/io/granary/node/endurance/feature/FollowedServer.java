@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.transcript.Connection;
-import io.granary.slots.transcript.RedisServer;
 import io.granary.slots.transcript.SampleValues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * The cluster, or a standalone server inside it, repeats every change of a redis-server once and in order, whatever happens to the nodes:
+ * The cluster, or a standalone server inside it, repeats every change of another server once and in order, whatever happens to the nodes:
  * docs/operating/move-in.md. No other feature may use the same keys.
  */
 final class FollowedServer implements Feature {
@@ -30,7 +29,7 @@ final class FollowedServer implements Feature {
 
     /** Counted from 1, or 0 for the cluster itself. */
     private final int server;
-    private RedisServer source;
+    private OtherServer source;
     private Connection writer;
     private final Random random = new Random(1);
     private long number;
@@ -41,9 +40,9 @@ final class FollowedServer implements Feature {
 
     @Override
     public void begin(ClusterClient client) throws IOException {
-        source = RedisServer.start("--repl-diskless-sync-delay", "0");
+        source = OtherServer.start();
         writer = Connection.to(source.port());
-        SampleValues.fill(source.connection(), "before:");
+        SampleValues.fill(writer, "before:");
         List<String> start = new ArrayList<>(List.of("CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source.port())));
         if (server == 0) {
             // the node that owns this slot follows the server
@@ -77,13 +76,13 @@ final class FollowedServer implements Feature {
     @Override
     public void check(ClusterClient client) throws IOException {
         String name = "127.0.0.1:" + source.port();
-        String offset = source.ask("INFO", "replication").text().replaceAll("(?s).*master_repl_offset:(\\d+).*", "$1");
+        String offset = writer.ask("INFO", "replication").text().replaceAll("(?s).*master_repl_offset:(\\d+).*", "$1");
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
         while (!client.askNode(client.anyPort(), "CLUSTER", "FOLLOW", "REACHED", name, offset).text().equals("1")) {
             assertThat(System.nanoTime() - end).as("%s of %s", status(client), offset).isNegative();
             Pause.ms(10);
         }
-        Map<String, String> expected = SampleValues.digests(source.connection());
+        Map<String, String> expected = SampleValues.digests(writer);
         Map<String, String> digests = digestsNow(client);
         // a slot may be at a new owner that was asked before it came
         while (!digests.equals(expected) && System.nanoTime() < end) {
@@ -106,7 +105,8 @@ final class FollowedServer implements Feature {
         Map<String, String> digests = new TreeMap<>();
         for (int port : client.ports()) {
             try (Connection node = Connection.to(port)) {
-                if (node.ask("ROLE").items().getFirst().text().equals("master") && (server == 0 || status(client).contains(":" + port + "\",\"phase\""))) {
+                if (node.ask("ROLE").items().getFirst().text().equals("master")
+                        && (server == 0 || status(client).contains(":" + port + "\",\"phase\""))) {
                     if (server > 0) {
                         // the node that follows the server also has the keys
                         node.ask("CLUSTER", "STANDALONE", "2", Integer.toString(server - 1), "127.0.0.1:0", "no");
@@ -126,7 +126,7 @@ final class FollowedServer implements Feature {
     public void close() {
         if (source != null) {
             writer.close();
-            source.close();
+            source.stop().run();
         }
     }
 }

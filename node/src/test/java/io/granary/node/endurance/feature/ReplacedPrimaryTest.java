@@ -13,6 +13,7 @@ import io.granary.node.endurance.history.Anomaly;
 import io.granary.node.endurance.history.Linearizability;
 import io.granary.node.endurance.history.Operation;
 import io.granary.node.network.PeerProtection;
+import io.granary.node.simulation.Simulated;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.slots.transcript.Connection;
@@ -22,14 +23,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /**
  * The checker of histories at real nodes. Clients read at a primary that has lost its replica, and again after the replica has replaced
  * it. The primary has a long node timeout, so it never notices that it is cut off.
  */
-@Tag("system")
 class ReplacedPrimaryTest {
 
     /** Both keys belong to the first shard. */
@@ -43,13 +41,13 @@ class ReplacedPrimaryTest {
     private final EmbeddedNetwork network = new EmbeddedNetwork(ports);
     private final List<Operation> history = new ArrayList<>();
 
-    @Test
+    @Simulated
     void withoutLinearizableReadsOneReadIsStaleAndOneValueVanishes() throws IOException {
         assertThat(anomalies("no", SURE)).extracting(Anomaly::key, Anomaly::kind)
                 .containsExactly(tuple(STALE, Anomaly.Kind.STALE_VALUE), tuple(VANISHING, Anomaly.Kind.STALE_VALUE));
     }
 
-    @Test
+    @Simulated
     void withLinearizableReadsTheSameStepsShowNoAnomaly() throws IOException {
         assertThat(anomalies("yes", BRIEF)).isEmpty();
     }

@@ -19,6 +19,8 @@ final class SharedState implements Feature {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final Pattern USER = Pattern.compile("user worker .*~number-(\\d+)");
     private static final String SETTING = "slowlog-max-len";
+    /** The clocks of the nodes decide which of two changes is the later one, and they differ by less than this. */
+    private static final int BETWEEN_CHANGES_MS = 50;
 
     private final Progress user = new Progress("the number in the rules of a user");
     private final Progress function = new Progress("the number that a function returns");
@@ -53,6 +55,7 @@ final class SharedState implements Feature {
 
     /** Sends a change whose last word ends with the next number to any node. */
     private static void change(ClusterClient client, Progress progress, String... words) throws IOException {
+        Pause.ms(BETWEEN_CHANGES_MS);
         words[words.length - 1] += progress.next();
         if (client.askNode(client.anyPort(), words).text().equals("OK")) {
             progress.confirm();
@@ -61,6 +64,7 @@ final class SharedState implements Feature {
 
     /** Replicas refuse this, because functions are data of their primary. */
     private void load(ClusterClient client) throws IOException {
+        Pause.ms(BETWEEN_CHANGES_MS);
         String code = "#!lua name=numbers\nredis.register_function{function_name='number', callback=function() return " + function.next()
                 + " end, flags={'no-writes'}}";
         if (client.askNode(client.anyPort(), "FUNCTION", "LOAD", "REPLACE", code).text().equals("numbers")) {

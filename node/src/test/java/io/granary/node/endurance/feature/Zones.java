@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * With {@code cluster-write-quorum zones} no acknowledged write is lost, and all nodes know the zone of each: docs/operating/setup.md. A node that
- * starts again has lost what CONFIG SET had changed, so an operator sets it again and again.
+ * With {@code cluster-write-quorum zones} no acknowledged write is lost, and all nodes know the zone of each: docs/operating/setup.md.
+ * A node that starts again has lost what CONFIG SET had changed, so an operator sets it again and again.
  */
 final class Zones implements Feature {
 
@@ -27,6 +27,11 @@ final class Zones implements Feature {
         for (int port : client.ports()) {
             client.askNode(port, "CONFIG", "SET", "availability-zone", zone(client, port), "cluster-write-quorum", "zones");
         }
+    }
+
+    @Override
+    public boolean needsReplicas() {
+        return true;
     }
 
     @Override

@@ -1,0 +1,48 @@
+package io.granary.node.endurance;
+
+import io.granary.node.endurance.feature.Features;
+import io.granary.node.simulation.Simulated;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Nodes keep their promises in every moment. The seed decides the settings, the features, the faults, and how all threads run. */
+class SimulatedStepsTest {
+
+    @Simulated
+    void aNodeKeepsItsPromises(@TempDir Path folder) {
+        Plays.simulateNode(folder);
+    }
+
+    @Simulated(seeds = 2)
+    void aClusterKeepsItsPromises(@TempDir Path folder) throws IOException {
+        Plays.simulateCluster(folder, Course.WITH_FILES, Features::few);
+        Situations.count();
+    }
+
+    @Simulated
+    void aClusterServesItsClientsDuringPlannedChanges(@TempDir Path folder) throws IOException {
+        Plays.simulateCluster(folder, Course.PLANNED, Features::few);
+    }
+
+    @Simulated
+    void aClusterThatTurnsItsFilesOffKeepsItsPromises(@TempDir Path folder) throws IOException {
+        Plays.simulateCluster(folder, Course.WITHOUT_FILES, Features::few);
+    }
+
+    /** Reads are linearizable only with the directive. */
+    @Simulated
+    void theRepliesOfAClusterAreLinearizable(@TempDir Path folder) throws IOException {
+        Plays.simulateCluster(folder, Course.WITH_FILES, random -> Features.histories(random.nextBoolean()));
+    }
+
+    @Simulated
+    void aClusterThatFollowsAServerRepeatsEachChangeOnce(@TempDir Path folder) throws IOException {
+        Plays.simulateCluster(folder, Course.WITH_FILES, _ -> Features.following());
+    }
+
+    @Simulated
+    void aClusterThatTakesOverFromAServerLosesNoWrite(@TempDir Path folder) throws IOException {
+        Plays.simulateCluster(folder, Course.WITH_FILES, _ -> Features.takingOver());
+    }
+}

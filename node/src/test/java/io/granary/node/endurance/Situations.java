@@ -1,0 +1,70 @@
+package io.granary.node.endurance;
+
+import io.granary.node.simulation.Host;
+import io.granary.node.simulation.Simulation;
+import io.granary.node.simulation.Simulation.Line;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** The rare situations that plays of a cluster have to reach, as the logs of the nodes show them. */
+final class Situations {
+
+    private static final String KILL = "is killed|loses its power";
+    private static final String ELECTION = "Failover election won";
+    private static final String MOVE_BEGINS = "Slot migration initiated|New slot import job";
+    private static final String MOVE_ENDS = "finished\\. State";
+
+    private final List<Line> lines = Simulation.lines();
+
+    private Situations() {}
+
+    static void count() {
+        Situations log = new Situations();
+        Simulation.count("an election during a slot move", log.during(MOVE_BEGINS, MOVE_ENDS, ELECTION, false));
+        Simulation.count("a kill during a slot move", log.during(MOVE_BEGINS, MOVE_ENDS, KILL, true));
+        Simulation.count("a kill during a rewrite", log.during("file rewriting started", "Background AOF rewrite", KILL, true));
+        Simulation.count("a kill during a full sync",
+                log.during("Full resync from master", "Finished with success|MASTER \\d", KILL, true));
+        Simulation.count("a kill of a candidate", log.during("Starting a failover election", ELECTION + "|Reconfiguring", KILL, true));
+        Simulation.count("a partial sync after two failovers", log.inOrder(ELECTION, ELECTION, "Successful partial resynchronization"));
+        Simulation.count("a backlog that is too short", log.inOrder("Unable to partial resync"));
+        Simulation.count("a torn append-only file", log.inOrder("short read while loading"));
+        Simulation.count("a pause beyond the node timeout", log.inOrder("stood still for longer"));
+        Simulation.count("a refused vote", log.inOrder("Failover auth denied"));
+        Simulation.count("slots that their source takes back", log.inOrder("Taking back slots"));
+    }
+
+    /**
+     * Whether an event happens between the beginning of a phase and its end.
+     *
+     * @param atSameNode whether the event has to happen at the node that is in the phase
+     */
+    private boolean during(String begin, String end, String event, boolean atSameNode) {
+        Pattern begins = Pattern.compile(begin);
+        Pattern ends = Pattern.compile(end + "|" + KILL);
+        Pattern happens = Pattern.compile(event);
+        List<Host> inPhase = new ArrayList<>();
+        for (Line line : lines) {
+            if ((atSameNode ? inPhase.contains(line.host()) : !inPhase.isEmpty()) && happens.matcher(line.text()).find()) {
+                return true;
+            } else if (begins.matcher(line.text()).find()) {
+                inPhase.add(line.host());
+            } else if (inPhase.contains(line.host()) && ends.matcher(line.text()).find()) {
+                inPhase.removeIf(host -> host == line.host());
+            }
+        }
+        return false;
+    }
+
+    /** Whether some lines contain these texts, one after the other. */
+    private boolean inOrder(String... texts) {
+        int found = 0;
+        for (Line line : lines) {
+            if (found < texts.length && line.text().contains(texts[found])) {
+                found++;
+            }
+        }
+        return found == texts.length;
+    }
+}

@@ -1,0 +1,55 @@
+package io.granary.node.endurance.feature;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** A key that has left with MIGRATE does not come back. If MIGRATE fails, the key is in the cluster, at the other server, or in both. */
+final class MigratedKeys implements Feature {
+
+    private static final String TAG = "{migrated}";
+
+    private final Progress written = new Progress("the keys for MIGRATE");
+    private final Set<Long> gone = new TreeSet<>();
+    private OtherServer target;
+
+    @Override
+    public void begin(ClusterClient client) {
+        target = OtherServer.start();
+    }
+
+    @Override
+    public List<Worker> workers() {
+        return List.of(this::migrate);
+    }
+
+    private void migrate(ClusterClient client) throws IOException {
+        long number = written.next();
+        assertThat(client.ask("SET", TAG + number, "value").text()).isEqualTo("OK");
+        written.confirmEach();
+        if (client.askFor(TAG, "MIGRATE", "127.0.0.1", Integer.toString(target.port()), TAG + number, "0", "5000").text().equals("OK")) {
+            gone.add(number);
+        }
+    }
+
+    @Override
+    public void check(ClusterClient client) throws IOException {
+        assertThat(gone).as("the keys that have left").isNotEmpty();
+        for (long number : written.each()) {
+            boolean here = client.ask("EXISTS", TAG + number).text().equals("1");
+            boolean there = client.askNode(target.port(), "EXISTS", TAG + number).text().equals("1");
+            assertThat(here || there).as("key %d exists", number).isTrue();
+            assertThat(here && gone.contains(number)).as("key %d has come back", number).isFalse();
+        }
+    }
+
+    @Override
+    public void close() {
+        if (target != null) {
+            target.stop().run();
+        }
+    }
+}

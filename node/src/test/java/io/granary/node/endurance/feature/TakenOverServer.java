@@ -1,0 +1,78 @@
+package io.granary.node.endurance.feature;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Clients write to a followed server and to the cluster, while an operator lets the cluster take over. In the end the cluster has each
+ * write that one of them has confirmed: docs/operating/move-in.md.
+ */
+final class TakenOverServer implements Feature {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    /** The operator begins at most so long after the first copy. */
+    private static final int TAKE_OVER_MS_MAX = 2500;
+
+    private final Progress atServer = new Progress("{old}");
+    private final Progress atCluster = new Progress("{new}");
+    private OtherServer server;
+    private long takeOverNanos;
+
+    @Override
+    public void begin(ClusterClient client) throws IOException {
+        server = OtherServer.start();
+        // the owner of the first slot leads the take-over
+        client.use(0);
+        client.useSlotOf(atServer.name());
+        assertThat(client.askNode(client.anyPort(), "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(server.port())).text())
+                .isEqualTo("OK");
+        takeOverNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextInt(TAKE_OVER_MS_MAX));
+    }
+
+    @Override
+    public List<Worker> workers() {
+        return List.of(client -> write(client, server.port(), atServer), client -> write(client, client.anyPort(), atCluster), client -> {
+            if (System.nanoTime() - takeOverNanos > 0) {
+                takeOver(client);
+            }
+        });
+    }
+
+    private static void write(ClusterClient client, int port, Progress keys) throws IOException {
+        if (client.askNode(port, "SET", keys.name() + keys.next(), "value").text().equals("OK")) {
+            keys.confirmEach();
+        }
+    }
+
+    /** Asks for the take-over unless it has ended. Returns the status before that. */
+    private static String takeOver(ClusterClient client) throws IOException {
+        String status = client.askNode(client.anyPort(), "CLUSTER", "FOLLOW", "STATUS").text();
+        return status.contains("\"phase\":\"ended\"") ? status : status + client.askNode(client.anyPort(), "CLUSTER", "FOLLOW", "TAKEOVER");
+    }
+
+    @Override
+    public void check(ClusterClient client) throws IOException {
+        await().atMost(TIMEOUT).ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> assertThat(takeOver(client)).contains("\"phase\":\"ended\""));
+        assertThat(client.ask("SET", atCluster.name(), "value").text()).as("a write to the cluster").isEqualTo("OK");
+        assertThat(client.askNode(server.port(), "SET", atServer.name(), "value").text()).as("a write to the server").isNotEqualTo("OK");
+        for (Progress keys : List.of(atServer, atCluster)) {
+            for (long number : keys.each()) {
+                assertThat(client.ask("EXISTS", keys.name() + number).text()).as("key %s%d exists", keys.name(), number).isEqualTo("1");
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        if (server != null) {
+            server.stop().run();
+        }
+    }
+}

@@ -1,0 +1,172 @@
+package io.granary.node.simulation;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+
+/** A machine with at most one process: its clocks, its threads, its sockets, and its place in the network. */
+public final class Host {
+
+    private static final long BEGIN_UNIX_NANOS = TimeUnit.SECONDS.toNanos(Instant.parse("2030-01-01T00:00:00Z").getEpochSecond());
+    /** The write lease assumes that the rates of two clocks differ by less than a sixteenth. */
+    private static final double DRIFT_MAX = 0.03;
+    private static final long SKEW_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long UPTIME_NANOS_MAX = TimeUnit.DAYS.toNanos(100);
+
+    private final String name;
+    private final Scheduler scheduler;
+    private final double rate;
+    private final long uptimeNanos;
+    private final long skewNanos;
+    private final List<Endpoint> endpoints = new ArrayList<>();
+    /** The hosts that get no packets from this one. */
+    private final List<Host> cutOff = new ArrayList<>();
+    private long delayNanos;
+    private boolean paused;
+    private boolean ending;
+    private boolean powered = true;
+
+    private Host(String name, Scheduler scheduler, double rate, long uptimeNanos, long skewNanos) {
+        this.name = name;
+        this.scheduler = scheduler;
+        this.rate = rate;
+        this.uptimeNanos = uptimeNanos;
+        this.skewNanos = skewNanos;
+    }
+
+    static Host withExactClocks(String name, Scheduler scheduler) {
+        return new Host(name, scheduler, 1, 0, 0);
+    }
+
+    static Host withDriftingClocks(String name, Scheduler scheduler, RandomGenerator random) {
+        return new Host(name, scheduler, 1 + random.nextDouble(-DRIFT_MAX, DRIFT_MAX), random.nextLong(UPTIME_NANOS_MAX),
+                random.nextLong(-SKEW_NANOS_MAX, SKEW_NANOS_MAX));
+    }
+
+    public String name() {
+        return name;
+    }
+
+    // ---- the process ----
+
+    /** The calling thread belongs to this host from now on, and so do the threads and sockets that it makes. */
+    public void enter() {
+        scheduler.moveTo(this);
+    }
+
+    /** Runs a task on this host, which has power from now on. */
+    public void run(Runnable task) {
+        Host before = scheduler.host();
+        powered = true;
+        enter();
+        try {
+            task.run();
+        } finally {
+            before.enter();
+        }
+    }
+
+    /**
+     * Ends the process as {@code kill -9} does. Its connections end at this instant.
+     *
+     * @param withoutPower whether the machine also loses its power. Then its peers hear nothing until the host runs a task again
+     * @param release frees the memory of the process. Its threads run until this task has returned, but their sockets fail
+     */
+    public void kill(boolean withoutPower, Runnable release) {
+        Host before = scheduler.host();
+        enter();
+        Simulation.note(withoutPower ? "loses its power" : "is killed");
+        ending = true;
+        powered = !withoutPower;
+        List.copyOf(endpoints).forEach(endpoint -> endpoint.endWithProcess(withoutPower));
+        resume();
+        try {
+            release.run();
+        } finally {
+            before.enter();
+            scheduler.dropThreadsOf(this);
+            ending = false;
+        }
+    }
+
+    /**
+     * Stops all threads, as SIGSTOP does. The operating system still accepts connections and bytes. Returns false if the process is paused
+     * already, or has been killed.
+     */
+    public boolean pause() {
+        if (paused || ending) {
+            return false;
+        }
+        paused = true;
+        return true;
+    }
+
+    public void resume() {
+        paused = false;
+        scheduler.resumed();
+    }
+
+    boolean isPaused() {
+        return paused;
+    }
+
+    /** Whether the process has been killed, and only frees its memory. */
+    boolean isEnding() {
+        return ending;
+    }
+
+    // ---- clocks ----
+
+    long nanos() {
+        return uptimeNanos + (long) (scheduler.nowNanos() * rate);
+    }
+
+    long unixNanos() {
+        return BEGIN_UNIX_NANOS + skewNanos + scheduler.nowNanos();
+    }
+
+    /** How long it takes until the monotonic clock has advanced by a duration. */
+    long trueNanos(long hostNanos) {
+        return (long) Math.ceil(hostNanos / rate);
+    }
+
+    // ---- the network ----
+
+    /** Holds back the packets to another host. */
+    public void cutTowards(Host other) {
+        cutOff.add(other);
+    }
+
+    public void healTowards(Host other) {
+        cutOff.removeIf(each -> each == other);
+    }
+
+    /** Each packet from or to this host takes so much longer from now on. */
+    public void delayMs(long ms) {
+        delayNanos = TimeUnit.MILLISECONDS.toNanos(ms);
+    }
+
+    /** Resets the connections with another host at both ends, as a firewall does. */
+    public void resetConnectionsWith(Host other) {
+        for (Endpoint endpoint : List.copyOf(endpoints)) {
+            if (endpoint instanceof TcpSocket socket) {
+                socket.resetIfWith(other);
+            }
+        }
+    }
+
+    boolean reaches(Host other) {
+        return powered && other.powered && !cutOff.contains(other);
+    }
+
+    long delayNanos() {
+        return delayNanos;
+    }
+
+    /** The open sockets of the process. */
+    List<Endpoint> endpoints() {
+        return endpoints;
+    }
+}

@@ -1,0 +1,134 @@
+package io.granary.node.simulation;
+
+import io.granary.node.simulation.hooks.Hooks;
+import io.granary.slots.tier.Tier;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The process in which the plays run, as the JVM of the tests sees it. All tests share it, because its first play takes longest. */
+final class SimulatedJvm {
+
+    static final SimulatedJvm SHARED = new SimulatedJvm();
+
+    /** Killed nodes and failed plays leave memory behind, so a new process begins after so many plays. */
+    private static final int PLAYS_PER_PROCESS = 250;
+
+    /** Has the patch of the JDK, the files of the running play, and the standard error. Null before the first play. */
+    private Path folder;
+    private volatile Process process;
+    private int plays;
+
+    private SimulatedJvm() {}
+
+    synchronized Outcome play(Play play) {
+        try {
+            if (process == null || !process.isAlive() || ++plays % PLAYS_PER_PROCESS == 0) {
+                start();
+            }
+            return ask(play);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    private Outcome ask(Play play) throws IOException {
+        try {
+            ObjectOutputStream request = new ObjectOutputStream(process.getOutputStream());
+            request.writeObject(play);
+            request.flush();
+            return (Outcome) new ObjectInputStream(process.getInputStream()).readObject();
+        } catch (IOException | ClassNotFoundException failure) {
+            stop();
+            throw new AssertionError("The simulated JVM has ended during seed " + play.seed() + " of " + play.test() + ":\n"
+                    + Files.readString(folder.resolve("errors")), failure);
+        }
+    }
+
+    private void start() throws IOException {
+        stop();
+        if (folder == null) {
+            Path made = Files.createTempDirectory("granary-simulation");
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+                stop();
+                Folders.delete(made);
+            }));
+            patchJdk(made.resolve("java.base"));
+            folder = made;
+        }
+        process = new ProcessBuilder(command()).redirectError(folder.resolve("errors").toFile()).start();
+    }
+
+    private void stop() {
+        if (process != null) {
+            process.destroyForcibly().onExit().join();
+        }
+    }
+
+    private List<String> command() throws IOException {
+        List<String> words = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "--patch-module=java.base=" + folder.resolve("java.base"),
+                "--add-exports=java.base/" + Hooks.class.getPackageName() + "=ALL-UNNAMED",
+                "--add-opens=java.base/java.lang=ALL-UNNAMED", "--add-opens=java.base/java.nio=ALL-UNNAMED",
+                "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow",
+                // all objects have the same identity hash, so the order of a hash table does not depend on earlier plays
+                "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2",
+                // nodes derive limits from these
+                "-XX:ActiveProcessorCount=2", "-XX:+UseSerialGC", "-Xms1g", "-Xmx1g", "-XX:MaxDirectMemorySize=4g",
+                // the standard output belongs to the outcomes
+                "-XX:+DisplayVMOutputToStderr", "-Xlog:disable",
+                "-Djava.io.tmpdir=" + Files.createDirectories(folder.resolve("files")), "-Duser.timezone=UTC",
+                // the JDK would keep the threads of killed nodes
+                "-Djdk.trackAllThreads=false",
+                "-Djava.system.class.loader=" + RewritingLoader.class.getName(),
+                "-Djava.nio.channels.spi.SelectorProvider=" + SimulatedChannels.class.getName(),
+                "-Dio.netty.transport.noNative=true", "-Dio.netty.tryReflectionSetAccessible=true", "-Dio.netty.jfr.enabled=false",
+                "-Dio.netty.allocator.type=unpooled", "-Dio.netty.leakDetection.level=disabled", "-Dio.netty.machineId=02:00:00:00:00:01",
+                "-Dio.netty.processId=1"));
+        if (Integer.getInteger("granary.seeds", 0) < PLAYS_PER_PROCESS && Tier.current() != Tier.SOAK) {
+            // the second compiler pays only in a long run
+            words.add("-XX:TieredStopAtLevel=1");
+        }
+        System.getProperties().stringPropertyNames().stream().filter(name -> name.startsWith("granary."))
+                .forEach(name -> words.add("-D" + name + "=" + System.getProperty(name)));
+        words.addAll(List.of("-cp", System.getProperty("java.class.path"), Player.class.getName()));
+        return words;
+    }
+
+    /** Writes the classes that replace those of this JDK. */
+    private static void patchJdk(Path patch) throws IOException {
+        Path base = Path.of(URI.create("jrt:/java.base"));
+        Stream<String> edited = Edits.OF_JDK.keySet().stream().map(type -> type + ".class");
+        for (String name : Stream.concat(Edits.TIMED_IN_JDK.stream(), edited).toList()) {
+            if (!Files.exists(base.resolve(name))) {
+                throw Edits.missing(name);
+            }
+            try (Stream<Path> files = Files.walk(base.resolve(name))) {
+                for (Path file : files.filter(each -> each.toString().endsWith(".class")).toList()) {
+                    String relative = base.relativize(file).toString();
+                    byte[] original = Files.readAllBytes(file);
+                    byte[] changed = Edits.apply(relative.replace(".class", ""), original);
+                    if (changed != original) {
+                        write(patch.resolve(relative), changed);
+                    }
+                }
+            }
+        }
+        try (InputStream hooks = Hooks.class.getResourceAsStream("Hooks.class")) {
+            write(patch.resolve(Hooks.class.getName().replace('.', '/') + ".class"), hooks.readAllBytes());
+        }
+    }
+
+    private static void write(Path file, byte[] content) throws IOException {
+        Files.createDirectories(file.getParent());
+        Files.write(file, content);
+    }
+}

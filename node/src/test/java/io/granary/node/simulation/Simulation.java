@@ -1,0 +1,197 @@
+package io.granary.node.simulation;
+
+import io.granary.node.simulation.hooks.Hooks;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.Future;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+
+/** One play of a {@link Simulated} test. The static methods concern the play of the calling thread. */
+public final class Simulation {
+
+    private static final long SYNC_NANOS_MIN = 50_000;
+
+    /** Null between two plays. */
+    private static volatile Simulation current;
+
+    private final long seed;
+    private final List<Integer> keptSteps;
+    private final SplittableRandom random;
+    private final Scheduler scheduler;
+    private final Network network;
+    private final List<Line> lines = new ArrayList<>();
+    private final Signal newLine = new Signal();
+    private final Map<String, Integer> situations = new TreeMap<>();
+    private List<String> steps = List.of();
+
+    /** A line of a node's log, or a note of the test. */
+    public record Line(long nanos, Host host, String text) {
+
+        @Override
+        public String toString() {
+            return String.format(Locale.ROOT, "%11.6f %-5s %s", nanos / 1e9, host.name(), text);
+        }
+    }
+
+    /** @param keptSteps the indexes of the steps that {@link #steps} returns; null for all */
+    Simulation(long seed, List<Integer> keptSteps) {
+        this.seed = seed;
+        this.keptSteps = keptSteps;
+        // the test derives its own choices from the seed itself
+        random = new SplittableRandom(seed).split();
+        scheduler = new Scheduler(random.split());
+        network = new Network(scheduler, random.split(), Host.withExactClocks("test", scheduler));
+    }
+
+    /** Plays on the calling thread. Returns what has gone wrong, or null. */
+    Throwable play(Runnable test) {
+        current = this;
+        Hooks.install(new HooksOfPlay());
+        try {
+            return scheduler.run(network.outside(), test);
+        } finally {
+            Hooks.install(null);
+            current = null;
+        }
+    }
+
+    private final class HooksOfPlay extends Hooks {
+
+        private final RandomGenerator chance = random.split();
+        private final long syncNanos = SYNC_NANOS_MIN << random.nextInt(7);
+
+        @Override
+        protected long hostNanos() {
+            return scheduler.host().nanos();
+        }
+
+        @Override
+        protected long hostUnixNanos() {
+            return scheduler.host().unixNanos();
+        }
+
+        @Override
+        protected RandomGenerator chance() {
+            return chance;
+        }
+
+        @Override
+        protected Thread thread(String name, Runnable task) {
+            return scheduler.newThread(name, task);
+        }
+
+        @Override
+        protected Future<?> timer(Runnable task, long hostNanos) {
+            return scheduler.timeout(scheduler.host().trueNanos(hostNanos), task);
+        }
+
+        @Override
+        protected void awaitDisk() {
+            scheduler.stall(syncNanos + chance.nextLong(syncNanos));
+        }
+    }
+
+    // ---- for tests ----
+
+    /** Whether the calling thread belongs to a play. */
+    public static boolean isRunning() {
+        return Hooks.isSimulated();
+    }
+
+    public static long seed() {
+        return current().seed;
+    }
+
+    /** A further machine. Its clocks are a little wrong. */
+    public static Host newHost(String name) {
+        Simulation play = current();
+        return Host.withDriftingClocks(name, play.scheduler, play.random);
+    }
+
+    /** The host on which the test begins. Its clocks are exact. */
+    public static Host outside() {
+        return current().network.outside();
+    }
+
+    /** Which of these steps the test must take. After a failure, further plays leave steps out, to find those that matter. */
+    public static <T> List<T> steps(List<T> all) {
+        Simulation play = current();
+        play.steps = all.stream().map(Object::toString).toList();
+        return IntStream.range(0, all.size()).filter(i -> play.keptSteps == null || play.keptSteps.contains(i)).mapToObj(all::get).toList();
+    }
+
+    /** Lets other threads run, by chance. Does nothing outside a play. */
+    public static void mayStall() {
+        if (isRunning()) {
+            current.scheduler.mayStall();
+        }
+    }
+
+    /** Adds a line to the log of the play. Does nothing outside a play. */
+    public static void note(String text) {
+        if (isRunning() && !current.scheduler.host().isEnding()) {
+            current.lines.add(new Line(current.scheduler.nowNanos(), current.scheduler.host(), text.stripTrailing()));
+            current.newLine.fire();
+        }
+    }
+
+    /** The log of the play so far. */
+    public static List<Line> lines() {
+        return List.copyOf(current().lines);
+    }
+
+    /** Waits until a node has logged some further lines. Returns the host of the last one; null after the timeout. */
+    public static Host awaitLines(int count, long timeoutMs) {
+        Simulation play = current();
+        int first = play.lines.size();
+        List<Host> found = new ArrayList<>(1);
+        play.newLine.await(() -> found.addAll(play.lines.subList(first, play.lines.size()).stream().map(Line::host)
+                .filter(host -> host != outside()).skip(count - 1L).limit(1).toList()), timeoutMs);
+        return found.isEmpty() ? null : found.getFirst();
+    }
+
+    /** Says whether the play has reached a rare situation. A long run fails if none of its plays has. */
+    public static void count(String situation, boolean reached) {
+        current().situations.merge(situation, reached ? 1 : 0, Math::max);
+    }
+
+    /** The stacks of all threads. */
+    public static String stacks() {
+        return current().scheduler.stacks();
+    }
+
+    // ---- for this package ----
+
+    static Simulation current() {
+        if (!isRunning()) {
+            throw new IllegalStateException("this thread belongs to no play; the test needs @Simulated");
+        }
+        return current;
+    }
+
+    Scheduler scheduler() {
+        return scheduler;
+    }
+
+    Network network() {
+        return network;
+    }
+
+    TcpSocket newSocket() {
+        return new TcpSocket(network, scheduler.host());
+    }
+
+    List<Line> log() {
+        return lines;
+    }
+
+    /** @param failure null if the play has passed */
+    Outcome outcome(String failure) {
+        return new Outcome(scheduler.hash(), scheduler.nowNanos(), scheduler.turns(), steps, situations, failure);
+    }
+}
