@@ -4,6 +4,7 @@ import io.granary.node.endurance.feature.Features;
 import io.granary.node.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes keep their promises in every moment. The seed decides the settings, the features, the faults, and how all threads run. */
@@ -21,11 +22,13 @@ class SimulatedStepsTest {
     }
 
     @Simulated
+    @Tag("system")
     void aClusterServesItsClientsDuringPlannedChanges(@TempDir Path folder) throws IOException {
         Plays.simulateCluster(folder, Course.PLANNED, Features::few);
     }
 
     @Simulated
+    @Tag("system")
     void aClusterThatTurnsItsFilesOffKeepsItsPromises(@TempDir Path folder) throws IOException {
         Plays.simulateCluster(folder, Course.WITHOUT_FILES, Features::few);
     }
@@ -37,11 +40,13 @@ class SimulatedStepsTest {
     }
 
     @Simulated
+    @Tag("system")
     void aClusterThatFollowsAServerRepeatsEachChangeOnce(@TempDir Path folder) throws IOException {
         Plays.simulateCluster(folder, Course.WITH_FILES, _ -> Features.following());
     }
 
     @Simulated
+    @Tag("system")
     void aClusterThatTakesOverFromAServerLosesNoWrite(@TempDir Path folder) throws IOException {
         Plays.simulateCluster(folder, Course.WITH_FILES, _ -> Features.takingOver());
     }
