@@ -1,12 +1,18 @@
 package io.granary.node.aof;
 
 import io.granary.node.snapshot.FileMark;
+import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ObsoleteFiles;
+import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.aof.AofManifest;
 import io.granary.persistence.aof.IncrementTail;
 import io.granary.persistence.disk.Disk;
+import io.granary.persistence.rdb.RdbDialect;
 import java.io.IOException;
+import java.nio.channels.ReadableByteChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Objects;
 
 /**
@@ -127,14 +133,37 @@ final class AofFolder implements ObsoleteFiles.Files {
         return bytes;
     }
 
-    /** The replication offset at the end of the last file that is not empty; 0 if the file does not contain it. */
+    /**
+     * The last replication offset that the files contain; 0 if they contain none. After a loss of power, the last file may lack even its
+     * first line, and an earlier one has the offset. A primary that claimed too little would be replaced by a replica with less data.
+     */
     synchronized long offset() throws IOException {
-        for (AofManifest.Part part : manifest.increments().reversed()) {
-            if (size(part) > 0) {
-                return Math.max(0, IncrementTail.offset(disk, file(part)));
+        for (AofManifest.Part part : manifest.loaded().reversed()) {
+            long offset = offsetIn(part);
+            if (offset != IncrementTail.UNKNOWN) {
+                return offset;
             }
         }
         return 0;
+    }
+
+    private long offsetIn(AofManifest.Part part) throws IOException {
+        if (size(part) == 0) {
+            return IncrementTail.UNKNOWN;
+        }
+        if (!beginsWithSnapshot(part)) {
+            return IncrementTail.offset(disk, file(part));
+        }
+        try (ReadableByteChannel source = disk.open(file(part))) {
+            ReplicationPoint point = LoadedRdb.point(source, size(part));
+            return point == null ? IncrementTail.UNKNOWN : point.offset();
+        }
+    }
+
+    /** Whether a file begins with an RDB. */
+    boolean beginsWithSnapshot(AofManifest.Part part) throws IOException {
+        byte[] first = Arrays.copyOf(disk.read(file(part), 0, RdbDialect.HEADER_BYTES), RdbDialect.HEADER_BYTES);
+        return RdbDialect.isHeader(new String(first, StandardCharsets.ISO_8859_1));
     }
 
     /** Deletes the files that a rewrite has replaced. */

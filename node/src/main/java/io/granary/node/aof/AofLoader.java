@@ -19,17 +19,14 @@ import io.granary.persistence.aof.AofManifest.Part;
 import io.granary.persistence.aof.IncrementReader;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
-import io.granary.persistence.rdb.RdbDialect;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.resp.Request;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.SequenceInputStream;
 import java.lang.foreign.MemorySegment;
-import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.ReadableByteChannel;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -160,7 +157,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
             return;
         }
         try (ReadableByteChannel source = new StoppableChannel(disk.open(folder.file(part)), stop)) {
-            commands(part, beginsWithSnapshot(part) ? snapshot(part, source) : source, last);
+            commands(part, folder.beginsWithSnapshot(part) ? snapshot(part, source) : source, last);
         } catch (StoppableChannel.Stopped _) {
             throw new StartFailure("Received shutdown signal during loading, exiting now.");
         } catch (RdbException refusal) {
@@ -176,17 +173,6 @@ final class AofLoader implements StreamFollower, LoadProgress {
             throw new StartFailure("Unrecoverable error reading the append only file " + part.name() + ": "
                     + DiskReason.of(failure), EXIT);
         }
-    }
-
-    private boolean beginsWithSnapshot(Part part) throws IOException {
-        ByteBuffer first = ByteBuffer.allocate(RdbDialect.HEADER_BYTES);
-        try (ReadableByteChannel source = disk.open(folder.file(part))) {
-            int read = 0;
-            while (first.hasRemaining() && read >= 0) {
-                read = source.read(first);
-            }
-        }
-        return RdbDialect.isHeader(new String(first.array(), StandardCharsets.ISO_8859_1));
     }
 
     /**

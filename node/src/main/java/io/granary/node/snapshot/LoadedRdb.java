@@ -4,6 +4,7 @@ import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.rdb.RdbReader;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The content of an RDB that was loaded.
@@ -16,11 +17,11 @@ import java.nio.channels.ReadableByteChannel;
  * @param unread the bytes that were read from the source after the RDB
  */
 public record LoadedRdb(
-        long keys, long expired, RdbOrigin.ReplicationPoint replication, String producer, long bytes,
+        long keys, long expired, RdbOrigin.@Nullable ReplicationPoint replication, String producer, long bytes,
         byte[] unread) {
 
     /** Reads only the replication ID and offset of an RDB; null if it does not contain them. */
-    static RdbOrigin.ReplicationPoint point(ReadableByteChannel source, long bytes) throws IOException {
+    public static RdbOrigin.@Nullable ReplicationPoint point(ReadableByteChannel source, long bytes) throws IOException {
         RdbFacts facts = new RdbFacts();
         try (RdbReader reader = new RdbReader(source, bytes, false, 1)) {
             reader.readFacts(facts::add);
