@@ -39,7 +39,8 @@ public final class AotTraining {
             "GETRANGE {a}2 0 -1", "EXPIRE {a}1 100", "PEXPIREAT {a}1 9999999999999", "TTL {a}1", "PTTL {a}1", "PERSIST {a}1",
             "TYPE {a}1", "OBJECT ENCODING {a}1", "EXISTS {a}1 {a}2", "SCAN 0 COUNT 100", "RENAME {a}1 {a}4", "COPY {a}4 {a}1",
             "DUMP {a}4", "MULTI", "SET {a}1 1", "INCR {a}1", "EXEC", "WATCH {a}1", "UNWATCH", "MULTI", "DISCARD",
-            "TOUCH {a}1", "WAIT 0 1", "UNLINK {a}1 {a}2", "DEL {a}3 {a}4", "MEMORY USAGE {a}1", "SLOWLOG GET", "LATENCY LATEST");
+            "TOUCH {a}1", "WAIT 0 1", "UNLINK {a}1 {a}2", "DEL {a}3 {a}4", "MEMORY USAGE {a}1", "SLOWLOG GET", "LATENCY LATEST",
+            "MEMORY PURGE");
 
     /** The usual work of scripts: calls, tables, strings, JSON. */
     private static final String SCRIPT = """
