@@ -93,8 +93,8 @@ class ChangesWithoutClientsTest {
                 source.ask("EVAL", FILL, "1", "{06S}");
                 assertThat(source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", target.id().hex()).text())
                         .isEqualTo("OK");
+                atOnce().until(() -> source.ask("DBSIZE").text().equals("0"));
             }
-            atOnce().until(() -> target.view().isMine(0));
             disk.cut();
             target.stop();
             // all that no fsync has made durable
@@ -102,10 +102,9 @@ class ChangesWithoutClientsTest {
             disk.turnOn();
             target.start();
 
-            // the target may not have been sure of its slot yet: then the source has it again
-            try (Connection one = Connection.to(cluster.node(0).port()); Connection other = Connection.to(target.port())) {
-                await().atMost(TIMEOUT).until(() -> serves(one) || serves(other));
-                assertThat((serves(one) ? one : other).ask("DBSIZE").text()).isEqualTo(Integer.toString(KEYS));
+            try (Connection client = Connection.to(target.port())) {
+                await().atMost(TIMEOUT).until(() -> serves(client));
+                assertThat(client.ask("DBSIZE").text()).isEqualTo(Integer.toString(KEYS));
             }
         }
     }
