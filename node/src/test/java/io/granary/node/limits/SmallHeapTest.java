@@ -183,7 +183,12 @@ final class SmallHeapTest {
                     redis.register_function('keep', function() for i = 1, 99 do kept[#kept + 1] = string.rep('x', 1e6) end end)""");
             requireRefusals("FCALL", "keep", "0");
             assertThat(client.ask("EVAL", "return #string.rep('x', 2e5)", "0")).as("a small script").isEqualTo("(integer) 200000");
+            reply(client, words("FT.CREATE late PREFIX 1 late: SCHEMA f TEXT"));
+            reply(client, "HSET", "late:1", "f", "word" + " ".repeat(468 * KB));
+            assertThat(error(client, words("FT.SEARCH late word NOCONTENT"))).startsWith("OOM");
             reply(client, "FUNCTION", "FLUSH");
+            assertThat(client.ask("FT.SEARCH", "late", "word", "NOCONTENT")).contains("late:1");
+            reply(client, words("FT.DROPINDEX late DD"));
             assertThat(client.ask("EVAL", "return #ARGV[1]", "0", text(17 * MB))).isEqualTo("(integer) " + 17 * MB);
         }
     }

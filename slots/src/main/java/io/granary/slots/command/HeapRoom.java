@@ -4,6 +4,7 @@ import io.granary.resp.Request;
 import io.granary.slots.keyspace.HeapLimit;
 import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.keyspace.JavaHeap;
+import io.granary.slots.memory.MemoryExhaustedException;
 
 /** What a command calls before it puts much on the Java heap. Each method throws the error for the client if there is no room. */
 public final class HeapRoom {
@@ -25,6 +26,16 @@ public final class HeapRoom {
     /** Whether an error says that the heap is full at the moment. Such an error says nothing about the request or the data. */
     public static boolean isFull(CommandException error) {
         return error.text().equals(FULL.text());
+    }
+
+    /**
+     * Lets work without a client be repeated later, if it has failed because other requests fill the heap. If an eighth of the heap is
+     * free, the work itself is too large, and this method returns. The work must have dropped its objects.
+     */
+    public static void repeatIfCrowded(String error) {
+        if (error.equals(FULL.text()) && !JavaHeap.hasRoom(Runtime.getRuntime().maxMemory() / 8)) {
+            throw new MemoryExhaustedException(error);
+        }
     }
 
     /** Requires that a size in bytes is within a limit. */

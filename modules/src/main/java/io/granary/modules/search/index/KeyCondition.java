@@ -5,6 +5,7 @@ import io.granary.modules.search.expression.Value;
 import io.granary.modules.search.schema.Definition;
 import io.granary.modules.search.schema.Field;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.HeapRoom;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -30,7 +31,8 @@ final class KeyCondition {
     boolean holds(String key, KeyReader reader) {
         try {
             return expression.evaluate(field -> names.get(field).equals(KEY) ? Value.of(key) : reader.value(sources.get(field))).isTrue();
-        } catch (CommandException _) {
+        } catch (CommandException failure) {
+            HeapRoom.repeatIfCrowded(failure.text());
             return true;
         }
     }

@@ -8,6 +8,7 @@ import io.granary.modules.search.storage.DocumentSet;
 import io.granary.modules.search.storage.Scores;
 import io.granary.modules.search.text.LongDocument;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.HashMap;
 import java.util.List;
@@ -130,6 +131,7 @@ final class KeyUpdates {
             }
             add(key, known, hash, values, texts);
         } catch (InvalidKeyException invalid) {
+            HeapRoom.repeatIfCrowded(invalid.error());
             failures.add(invalid.field(), key, invalid.error());
             leaveOut(key, known);
         }
