@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.github.dockerjava.api.model.ExposedPort;
+import com.github.dockerjava.api.model.PortBinding;
+import io.granary.node.embedded.NodePorts;
+import io.granary.tools.cluster.InfoText;
 import io.granary.tools.trial.RedisTools;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -41,6 +47,7 @@ class ComposeTest {
     private static final int KEYS = 100;
     private static final long IMAGE_BYTES_MAX = 125_000_000;
     private static final long SMALL_BYTES = 256L << 20;
+    private static final long CACHE_BYTES = 100L << 20;
     private static final long HALF_A_CORE = 500_000_000;
 
     private ComposeCluster cluster;
@@ -189,6 +196,40 @@ class ComposeTest {
             await().atMost(PATIENCE).until(() -> node.execInContainer("redis-cli", "SET", "key", "value").getStdout().strip().equals("OK"));
             assertThat(node.getLogs()).contains("maxmemory does not fit: it is 192 MB, but there are only 256 MB");
             assertThat(node.execInContainer("redis-cli", "-a", "wrong", "GET", "key").getStdout()).contains("NOAUTH");
+        }
+    }
+
+    /** The container has the size that {@code setup.md} gives for its {@code maxmemory}. The kernel would kill a larger process. */
+    @Test
+    @Order(4)
+    void aCacheWhoseValuesGrowAndThatIsFlushedStaysInItsContainer() {
+        long limit = CACHE_BYTES * 5 / 2 + (128L << 20);
+        int port = NodePorts.next();
+        try (GenericContainer<?> node = new GenericContainer<>(ComposeCluster.IMAGE)) {
+            node.withImagePullPolicy(_ -> false).withCreateContainerCmdModifier(create -> Objects.requireNonNull(
+                            create.withExposedPorts(ExposedPort.tcp(6379)).getHostConfig()).withMemory(limit).withMemorySwap(limit)
+                            .withPortBindings(PortBinding.parse("127.0.0.1:" + port + ":6379")))
+                    .withCommand("--save", "", "--maxmemory", Long.toString(CACHE_BYTES), "--maxmemory-policy", "allkeys-lru").start();
+            await().atMost(PATIENCE).until(() -> isInStep(port));
+            try (Jedis cache = new Jedis("localhost", port, (int) PATIENCE.toMillis())) {
+                for (int flushes = 0; flushes < 2; flushes++) {
+                    cache.flushAll();
+                    IntStream.of(400, 1_600, 7_000).forEach(valueBytes -> fill(cache, valueBytes));
+                }
+                InfoText info = InfoText.parse(cache.info("everything"));
+                assertThat(info.number("evicted_keys")).isPositive();
+                assertThat(info.number("jvm_heap_max")).as("the heap follows the limit of the container").isBetween(limit / 5, limit / 4);
+            }
+        }
+    }
+
+    /** Writes new keys with as many bytes as the cache holds. */
+    private static void fill(Jedis cache, int valueBytes) {
+        String value = "v".repeat(valueBytes);
+        int keysAtOnce = 100_000 / valueBytes;
+        for (long first = 0; first < CACHE_BYTES / valueBytes; first += keysAtOnce) {
+            cache.mset(LongStream.range(first, first + keysAtOnce).mapToObj(key -> Stream.of(valueBytes + ":" + key, value))
+                    .flatMap(pair -> pair).toArray(String[]::new));
         }
     }
 
