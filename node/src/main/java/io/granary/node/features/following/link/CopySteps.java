@@ -218,6 +218,11 @@ final class CopySteps {
         }
     }
 
+    /** As {@link MovedSlots#awaitsUpstream}. */
+    boolean awaitsUpstream() {
+        return moved != null && moved.awaitsUpstream();
+    }
+
     /** The keys of the snapshot that were sent. */
     long keys() {
         SnapshotSteps now = snapshot;

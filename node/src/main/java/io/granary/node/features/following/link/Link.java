@@ -234,8 +234,8 @@ final class Link implements AutoCloseable {
         intake.tick();
         connections.closeAbandoned();
         PresentCopy now = present.get();
-        connections.closeIfSilent(now != null && now.awaitsOwners());
         CopySteps steps = now == null ? null : now.steps();
+        connections.closeIfSilent(now != null && now.awaitsOwners() && (steps == null || !steps.awaitsUpstream()));
         if (steps != null) {
             steps.tick();
         }

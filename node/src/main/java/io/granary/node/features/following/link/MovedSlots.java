@@ -56,6 +56,7 @@ final class MovedSlots {
     private volatile @Nullable String problem;
     /** Null while no slot is read. */
     private volatile @Nullable UpstreamSlots reading;
+    private volatile boolean awaitsUpstream;
 
     /**
      * Follows the slots of one primary.
@@ -144,13 +145,16 @@ final class MovedSlots {
         }
     }
 
-    private static <T> @Nullable T read(Reading<T> step) throws CopyFailure, UpstreamFailure {
+    private <T> @Nullable T read(Reading<T> step) throws CopyFailure, UpstreamFailure {
+        awaitsUpstream = true;
         try {
             return step.read();
         } catch (UpstreamSlots.TooLarge slot) {
             throw new CopyFailure(slot.getMessage() + ", so it cannot be copied alone");
         } catch (IOException failure) {
             throw new UpstreamFailure(failure);
+        } finally {
+            awaitsUpstream = false;
         }
     }
 
@@ -219,6 +223,11 @@ final class MovedSlots {
     /** Why a slot that has moved is not copied yet; null if none waits. From any thread. */
     @Nullable String problem() {
         return problem;
+    }
+
+    /** Whether the thread waits for a large value, for example. The owners get nothing meanwhile, so they are silent. From any thread. */
+    boolean awaitsUpstream() {
+        return awaitsUpstream;
     }
 
     /** Ends the wait for a primary that has failed without closing its connection. From any thread. */
