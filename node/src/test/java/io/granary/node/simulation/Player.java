@@ -50,7 +50,7 @@ public final class Player {
             if (text.endsWith("\n")) {
                 reset();
                 if (Simulation.isRunning()) {
-                    Simulation.note(text);
+                    Simulation.current().print(text);
                 } else {
                     ERRORS.print(text);
                 }

@@ -174,6 +174,11 @@ public final class Simulation {
         return current;
     }
 
+    /** As {@link #note}, but the line is no event for {@link #awaitLines}. So a line for debugging does not change the play. */
+    void print(String text) {
+        lines.add(new Line(scheduler.nowNanos(), network.outside(), scheduler.host().name() + " prints: " + text.stripTrailing()));
+    }
+
     Scheduler scheduler() {
         return scheduler;
     }
