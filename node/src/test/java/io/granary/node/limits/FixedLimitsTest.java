@@ -55,6 +55,8 @@ final class FixedLimitsTest {
             case "unfinished request", "unsent messages of a subscriber", "all arguments of `CONFIG` or `ACL`", "arguments of `FT.CREATE`",
                     "fields of one keyspace event" -> 4 * KB;
             case REPLY -> MB;
+            // two scripts of 500 KB leave 24 KB of each block unused
+            case "scripts of `SCRIPT LOAD`" -> 26 * MB;
             default -> 0;
         };
     }
