@@ -7,7 +7,7 @@ final class Count {
 
     private final String name;
     private long confirmed;
-    /** The requests since the last reply, of which some may have run. */
+    /** The requests without a reply that were not seen to run. The network may deliver one after later requests on another connection. */
     private long open;
 
     Count(String name) {
@@ -27,8 +27,8 @@ final class Count {
     /** The server has confirmed the last request with this value. */
     void confirm(long value) {
         assertThat(value).as(name).isBetween(confirmed + 1, confirmed + open);
+        open -= value - confirmed;
         confirmed = value;
-        open = 0;
     }
 
     void check(long value) {
