@@ -126,7 +126,9 @@ class MemoryGroupsTest {
         }
         assertThat(number("default", "keys")).isEqualTo(500);
         assertThat(number("cache", "bytes")).isLessThanOrEqualTo((200 << 10) + 2_000);
-        assertThat(number("cache", "evicted")).isEqualTo(500 - number("cache", "keys"));
+        // the last SET leaves the group above its limit, and the node evicts a further key in the background
+        await().until(() -> number("cache", "bytes") <= 200 << 10);
+        await().untilAsserted(() -> assertThat(number("cache", "evicted")).isEqualTo(500 - number("cache", "keys")));
         for (int i = 0; i < 500; i++) {
             client.ask("PERSIST", "c:" + i);
         }
