@@ -35,7 +35,7 @@ public final class Plays {
     }
 
     /** Plays the seed of the running simulation with a cluster. */
-    static void simulateCluster(Path folder, Course course, Function<RandomGenerator, List<Feature>> features) throws IOException {
+    public static void simulateCluster(Path folder, Course course, Function<RandomGenerator, List<Feature>> features) throws IOException {
         RandomGenerator random = new SplittableRandom(Simulation.seed());
         List<Step> steps = Step.simulatedSequence(random, course.simulatedSteps(), STEPS);
         List<Feature> chosen = features.apply(random);

@@ -71,6 +71,8 @@ public final class Player {
             try {
                 play = (Play) new ObjectInputStream(System.in).readObject();
             } catch (EOFException _) {
+                // a play may have left a shutdown hook, whose simulated thread would never run
+                Runtime.getRuntime().halt(0);
                 return;
             }
             Outcome outcome = play(play);
@@ -84,10 +86,11 @@ public final class Player {
         Folders.delete(FILES);
         Files.createDirectory(FILES);
         Class<?> type = Class.forName(play.testClass());
-        Method method = Stream.of(type.getDeclaredMethods()).filter(each -> each.getName().equals(play.method())).findFirst().orElseThrow();
+        Method method = ReflectionSupport.findMethods(type, each -> each.getName().equals(play.method()), HierarchyTraversalMode.TOP_DOWN)
+                .getFirst();
         Simulation simulation = new Simulation(play.seed(), play.steps());
         watched = simulation;
-        Throwable failure = simulation.play(() -> call(method));
+        Throwable failure = simulation.play(() -> call(type, method));
         watched = null;
         if (failure == null) {
             return simulation.outcome(null);
@@ -103,10 +106,10 @@ public final class Player {
     }
 
     /** Runs a test as JUnit does. */
-    private static void call(Method test) {
+    private static void call(Class<?> type, Method test) {
         try {
-            Object instance = ReflectionSupport.newInstance(test.getDeclaringClass());
-            for (Field field : AnnotationSupport.findAnnotatedFields(instance.getClass(), TempDir.class)) {
+            Object instance = ReflectionSupport.newInstance(type);
+            for (Field field : AnnotationSupport.findAnnotatedFields(type, TempDir.class)) {
                 ReflectionSupport.makeAccessible(field).set(instance, newFolder());
             }
             callAll(BeforeEach.class, instance);

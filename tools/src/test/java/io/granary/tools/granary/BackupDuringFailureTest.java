@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.simulation.Simulated;
 import io.granary.tools.backup.Backup;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -13,20 +14,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A primary that fails does not cost the backup, and a disk that fails is not mistaken for one. */
-@Tag("system")
 class BackupDuringFailureTest extends EmbeddedStories {
 
     private static final Access ACCESS = Access.within(30_000);
     private static final int KEYS = 200;
 
-    @Test
+    @Simulated
     void theBackupBeginsAgain(@TempDir Path folder) throws IOException {
         cluster = EmbeddedCluster.start(2, "--repl-diskless-sync-delay", "0", "--appendonly", "yes", "--shutdown-timeout", "0");
         Address any = Address.parse(cluster.node(0).address());
@@ -53,7 +51,7 @@ class BackupDuringFailureTest extends EmbeddedStories {
     }
 
     /** The kernel refuses new files in this folder, even to root. */
-    @Test
+    @Simulated
     @EnabledOnOs(OS.LINUX)
     void aFolderThatTakesNoFileIsNamed() {
         cluster = EmbeddedCluster.start(1, "--repl-diskless-sync-delay", "0");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.simulation.Simulated;
 import io.granary.tools.backup.Backup;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -16,12 +17,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups of a cluster whose slots move. */
-@Tag("system")
 class BackupDuringMoveTest extends EmbeddedStories {
 
     private static final Access ACCESS = Access.within(5000);
@@ -40,7 +38,7 @@ class BackupDuringMoveTest extends EmbeddedStories {
     }
 
     /** The target gets keys that its own snapshot lacks, and the source loses keys that its snapshot has. */
-    @Test
+    @Simulated
     void slotsMayMoveAfterTheBeginning() throws IOException {
         Keys keys = Keys.write(any, KEYS);
         AtomicBoolean moved = new AtomicBoolean();
@@ -56,7 +54,7 @@ class BackupDuringMoveTest extends EmbeddedStories {
         keys.assertIntact();
     }
 
-    @Test
+    @Simulated
     void aMoveThatIsUnderWayIsWaitedFor() throws IOException {
         Keys keys = Keys.write(any, KEYS);
         tell(0, "CONFIG", "SET", "rdb-key-save-delay", DELAY_MICROS);

@@ -115,7 +115,7 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /** Asks the primary of a key. */
-    Frame askFor(String key, String... words) throws IOException {
+    public Frame askFor(String key, String... words) throws IOException {
         return askAll(0, key, List.of(request(words))).getFirst();
     }
 
