@@ -2,18 +2,19 @@ package io.granary.tools.continuous;
 
 import io.granary.node.endurance.Course;
 import io.granary.node.endurance.Plays;
+import io.granary.node.simulation.Simulated;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
-import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** A continuous backup has the right data of each second, whatever happens to the cluster. */
-@Tag("soak")
-@Tag("seeded")
+/** A continuous backup has the right data of each second, whatever happens to the cluster and to the backup. */
+@Tag("system")
 class ContinuousBackupStepsTest {
 
-    @Test
-    void aBackupOutlivesRandomSteps() {
-        Plays.ofClusters(1, Course.WITH_FILES, seed -> List.of(new ContinuousBackups(new SplittableRandom(seed))));
+    @Simulated
+    void aBackupOutlivesRandomSteps(@TempDir Path nodes, @TempDir Path backup) throws IOException {
+        Plays.simulateCluster(nodes, Course.WITH_FILES, random -> List.of(new ContinuousBackups(backup, random.nextBoolean())));
     }
 }

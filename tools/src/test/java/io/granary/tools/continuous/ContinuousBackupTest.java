@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.simulation.Simulated;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.granary.Run;
@@ -16,12 +17,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A continuous backup, and the restoration of its seconds. */
-@Tag("system")
 class ContinuousBackupTest {
 
     private static final int TIMEOUT_MS = 20_000;
@@ -69,7 +67,7 @@ class ContinuousBackupTest {
         return Run.of(words);
     }
 
-    @Test
+    @Simulated
     void eachSecondHasTheValuesOfItsTime() throws IOException {
         tell("SET", "{1}user:1", "first");
         tell("SET", "{1}other", "x", "PX", 100_000_000);
@@ -99,7 +97,7 @@ class ContinuousBackupTest {
         assertThat(restore(first - 1000, "--replace").err()).contains("has no data of this second; the nearest: ");
     }
 
-    @Test
+    @Simulated
     void keysReturnToTheirDatabase() throws IOException {
         tellIn(2, "SET", "{1}before", "2");
         long second;
@@ -116,7 +114,7 @@ class ContinuousBackupTest {
     }
 
     /** Such a key is at the source, at the target, or for a moment at both. */
-    @Test
+    @Simulated
     void keysThatMoveOneByOneAreThere() throws IOException {
         tell("SET", "{1}stays", "a");
         tell("SET", "{1}moves", "b");
@@ -140,7 +138,7 @@ class ContinuousBackupTest {
     }
 
     /** What a power failure leaves: files with a name, but without content. The older data can be restored, and the backup continues. */
-    @Test
+    @Simulated
     void damagedFilesHideNothingElse() throws IOException {
         tell("SET", "{1}key", "first");
         tell("ACL", "SETUSER", "ann", "on");
@@ -181,18 +179,18 @@ class ContinuousBackupTest {
         }
     }
 
-    @Test
+    @Simulated
     void aClockThatIsSetBackStopsNothing() throws IOException {
         try (RunningBackup backup = RunningBackup.of(folder, Address.parse(cluster.node(0).address()))) {
             long before = backup.latest();
             backup.setClockBack(Duration.ofHours(1));
-            await().atMost(Duration.ofSeconds(30)).until(() -> backup.latest() < before);
+            await().until(() -> backup.latest() < before);
             assertThat(backup.news()).anyMatch(line -> line.startsWith("The clock of this machine was set back by 3"));
             backup.awaitSecond(backup.latest() + 1);
         }
     }
 
-    @Test
+    @Simulated
     void aFolderThatCannotBeWrittenEndsTheBackupWithTheReason() throws IOException {
         try (RunningBackup _ = RunningBackup.of(folder, Address.parse(cluster.node(0).address()))) {
             assertThat(folder.resolve("recordings")).isDirectory();

@@ -4,102 +4,166 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.ClusterClient;
 import io.granary.node.endurance.feature.Feature;
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Host;
+import io.granary.node.simulation.Simulation;
+import io.granary.persistence.rdb.RdbEntry;
+import io.granary.persistence.rdb.RdbReader;
+import io.granary.persistence.rdb.RdbVisitor;
+import io.granary.slots.Slot;
+import io.granary.tools.backup.Backup;
 import io.granary.tools.client.Address;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
-import redis.clients.jedis.HostAndPort;
-import redis.clients.jedis.RedisClusterClient;
+import java.util.stream.Stream;
 
-/** Each second that a continuous backup has contains the confirmed writes of its time, from all shards: docs/reference/cli.md. */
+/**
+ * Each second that a continuous backup has contains the confirmed writes of its time, from all shards. The backup names the seconds that
+ * it lacks: docs/reference/cli.md. It runs on a simulated machine of its own.
+ */
 final class ContinuousBackups implements Feature {
 
-    private static final int WRITERS = 3;
+    /** One for each of three shards. */
+    private static final List<String> KEYS = List.of("a", "b", "c");
+    private static final int LINES_BEFORE_FAULT_MAX = 60;
+    private static final int FAULT_MS_MAX = 1500;
+    private static final int DELAY_MS_MAX = 300;
 
-    private final RandomGenerator.SplittableGenerator random;
-    private final List<Transfers> writers = new ArrayList<>();
     private final Path folder;
-    private RedisClusterClient client;
+    private final boolean disturbed;
+    private final Host host = Simulation.newHost("backup");
+    private final InstantSource clock = clockOf(host);
+    private final List<NumberedWrites> writers = KEYS.stream().map(key -> new NumberedWrites(key, clock)).toList();
+    private final List<String> news = new ArrayList<>();
+    /** The last second of each run that was killed. */
+    private final Set<Long> interruptions = new HashSet<>();
     private RunningBackup backup;
     private long first;
 
-    ContinuousBackups(RandomGenerator seed) {
-        random = (RandomGenerator.SplittableGenerator) seed;
-        try {
-            folder = Files.createTempDirectory("granary-backup");
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
-        }
+    /** @param disturbed whether the machine of the backup has faults, too */
+    ContinuousBackups(Path folder, boolean disturbed) {
+        this.folder = folder;
+        this.disturbed = disturbed;
+    }
+
+    /** The Unix time of another host. */
+    private static InstantSource clockOf(Host host) {
+        Instant[] there = new Instant[1];
+        host.run(() -> there[0] = Instant.now());
+        return InstantSource.offset(InstantSource.system(), Duration.between(Instant.now(), there[0]));
     }
 
     @Override
-    public void begin(ClusterClient operator) throws IOException {
-        int port = operator.ports().getFirst();
-        backup = RunningBackup.of(folder, Address.parse("127.0.0.1:" + port));
+    public void begin(ClusterClient client) {
+        start(client);
+        backup.awaitSecond(1);
         first = backup.latest();
-        client = RedisClusterClient.create(Set.of(new HostAndPort("127.0.0.1", port)));
-        for (int i = 0; i < WRITERS; i++) {
-            writers.add(new Transfers(Integer.toString(i), client, (RandomGenerator) random.split()));
-            operator.useSlotOf("{" + i + "}");
-        }
     }
 
-    /** The writers have threads of their own. */
+    private void start(ClusterClient client) {
+        host.run(() -> backup = new RunningBackup(folder, client.ports().stream().map(Address::local).toList()));
+    }
+
     @Override
     public List<Worker> workers() {
-        return List.of();
+        return Stream.<Worker>concat(writers.stream(), disturbed ? Stream.of(this::disturb) : Stream.of()).toList();
     }
 
+    /** Waits until the cluster is in the middle of a change. Then the backup has a fault, or its way to the changing node has. */
+    private void disturb(ClusterClient client) {
+        RandomGenerator random = ThreadLocalRandom.current();
+        Host node = Simulation.awaitLines(random.nextInt(LINES_BEFORE_FAULT_MAX) + 1, FAULT_MS_MAX);
+        if (node == null) {
+            return;
+        }
+        int ms = random.nextInt(FAULT_MS_MAX);
+        Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
+        Simulation.note("the backup has the fault " + fault + " for " + ms + " ms, after a line of " + node.name());
+        switch (fault) {
+            case KILL -> {
+                host.kill(false, backup::close);
+                news.addAll(backup.news());
+                interruptions.add(backup.latest());
+                Pause.ms(ms);
+                start(client);
+            }
+            case PAUSE -> during(ms, host::pause, host::resume);
+            case SLOW_LINK -> during(ms, () -> host.delayMs(random.nextInt(DELAY_MS_MAX)), () -> host.delayMs(0));
+            case CUT -> during(ms, () -> node.cutTowards(host), () -> node.healTowards(host));
+            case RESET -> host.resetConnectionsWith(node);
+        }
+    }
+
+    private enum Fault { KILL, PAUSE, SLOW_LINK, CUT, RESET }
+
+    private static void during(int ms, Runnable begin, Runnable end) {
+        begin.run();
+        Pause.ms(ms);
+        end.run();
+    }
+
+    /** Restores each second up to the one that has all confirmed writes. */
     @Override
-    public void check(ClusterClient operator) throws IOException {
-        backup.awaitSecond(Instant.now().getEpochSecond() + 1);
-        long last = backup.latest();
-        writers.forEach(Transfers::close);
+    public void check(ClusterClient client) throws IOException {
+        long all = writers.stream().mapToLong(NumberedWrites::lastConfirmedMs).max().orElseThrow() / 1000 + 1;
+        backup.awaitSecond(all);
         backup.close();
-        for (long second = first; second <= last; second++) {
-            if (!has(second)) {
-                assertThat(backup.news()).as("each missing second is reported").anyMatch(missed(second));
-            } else {
-                try (PointInTime point = PointInTime.of(folder, Instant.ofEpochSecond(second))) {
-                    Map<String, String> data = Transfers.read(point.parts());
-                    for (Transfers writer : writers) {
-                        writer.assertRight(second, point.lateMs(), data);
-                    }
-                }
+        news.addAll(backup.news());
+        for (long second = first, restored = 0; restored < all; second++) {
+            Instant time = Instant.ofEpochSecond(second);
+            long nearest = ContinuousBackup.journal(folder).around(time).before().at();
+            if (nearest == second) {
+                assertRight(time);
+                restored = second;
+            } else if (!interruptions.contains(nearest)) {
+                assertThat(news).as("the backup names the missing second %s", time)
+                        .anyMatch(line -> line.startsWith("The second " + time + " cannot be restored"));
             }
         }
     }
 
-    private static Predicate<String> missed(long second) {
-        return line -> line.startsWith("The second " + Instant.ofEpochSecond(second) + " cannot be restored");
+    private void assertRight(Instant time) throws IOException {
+        try (PointInTime point = PointInTime.of(folder, time)) {
+            Map<String, String> data = new HashMap<>();
+            for (Backup.Part part : point.parts()) {
+                read(part, data);
+            }
+            writers.forEach(writer -> writer.assertRight(time.getEpochSecond(), point.lateMs(), data));
+        }
     }
 
-    private boolean has(long second) throws IOException {
-        Moment moment = ContinuousBackup.journal(folder).around(Instant.ofEpochSecond(second)).before();
-        return moment != null && moment.at() == second;
+    private static void read(Backup.Part part, Map<String, String> into) throws IOException {
+        try (FileChannel file = FileChannel.open(part.file());
+                RdbReader reader = new RdbReader(file, file.size(), true, Integer.MAX_VALUE)) {
+            reader.read(new RdbVisitor() {
+                @Override
+                public void value(RdbEntry entry) throws IOException {
+                    byte[] key = entry.key().toArray();
+                    String name = new String(key, StandardCharsets.US_ASCII);
+                    String value = new String(entry.value().bytes().toArray(), StandardCharsets.US_ASCII);
+                    if (part.slots().contains(Slot.of(key))) {
+                        assertThat(into.put(name, value)).as("%s in a second part", name).isNull();
+                    }
+                }
+            });
+        }
     }
 
-    @Override
-    public void close() {
-        writers.forEach(Transfers::close);
-        if (client != null) {
-            client.close();
-        }
-        if (backup != null) {
-            backup.close();
-        }
-        try {
-            Recording.deleteAll(folder);
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
-        }
+    /** The lines for people, after {@link #check}. */
+    List<String> news() {
+        return news;
     }
 }

@@ -16,10 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A continuous backup on a thread of the test. */
+/** A continuous backup on a thread of a simulated test. */
 final class RunningBackup implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int TIMEOUT_MS = 20_000;
 
     private final ContinuousBackup backup;
@@ -28,8 +27,8 @@ final class RunningBackup implements AutoCloseable {
     private final AtomicLong setBackMs = new AtomicLong();
     private final CompletableFuture<Void> end = new CompletableFuture<>();
 
-    private RunningBackup(Path folder, Address node) {
-        backup = new ContinuousBackup(folder, List.of(node), Access.within(TIMEOUT_MS), null, news::add, new Clock() {
+    RunningBackup(Path folder, List<Address> nodes) {
+        backup = new ContinuousBackup(folder, nodes, Access.within(TIMEOUT_MS), null, this::tell, new Clock() {
             @Override
             public long unixMs() {
                 return System.currentTimeMillis() - setBackMs.get();
@@ -45,9 +44,14 @@ final class RunningBackup implements AutoCloseable {
 
     /** Returns when the first second can be restored. */
     static RunningBackup of(Path folder, Address node) {
-        RunningBackup running = new RunningBackup(folder, node);
+        RunningBackup running = new RunningBackup(folder, List.of(node));
         running.awaitSecond(1);
         return running;
+    }
+
+    private void tell(String line) {
+        System.out.println(line);
+        news.add(line);
     }
 
     private void run() {
@@ -61,7 +65,7 @@ final class RunningBackup implements AutoCloseable {
 
     /** Waits until a second can be restored. */
     void awaitSecond(long second) {
-        await().atMost(PATIENCE).until(() -> backup.latest() >= second || end.isDone());
+        await().until(() -> backup.latest() >= second || end.isDone());
         assertThat(end).isNotCompletedExceptionally();
     }
 

@@ -16,53 +16,51 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A backup that the user ends with Ctrl-C. */
+/** Backups as real processes, which the user ends with Ctrl-C. */
 @Tag("system")
 class InterruptedBackupTest extends EmbeddedStories {
 
     private static final int KEYS = 500;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    @TempDir
+    private Path folder;
 
     @Test
-    void saysHowToContinueAndTheSameCommandDoes(@TempDir Path folder) throws IOException, InterruptedException {
+    void leavesWhatTheNextCommandNeeds() throws IOException, InterruptedException {
         cluster = EmbeddedCluster.start(1);
         String any = cluster.node(0).address();
         Keys.write(Address.parse(any), KEYS);
-        tell(0, "CONFIG", "SET", "rdb-key-save-delay", "100000");
-        Path log = folder.resolve("log");
-        String backup = folder.resolve("backup").toString();
-        Process process = CliProcess.start(log, "backup", any, backup);
-        try {
-            await().atMost(PATIENCE).until(() -> Files.readString(log).contains("/s"));
-            process.destroy();   // SIGTERM ends the process as SIGINT does
-            assertThat(process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
-        } finally {
-            process.destroyForcibly();
-        }
-        assertThat(Files.readString(log)).containsPattern("\\(\\d+ %\\), .*/s").contains("interrupted; the same command takes the backup anew");
+        String once = folder.resolve("once").toString();
+        String continuous = folder.resolve("continuous").toString();
 
+        tell(0, "CONFIG", "SET", "rdb-key-save-delay", "100000");
+        Run run = interruptedAfter("/s", "backup", any, once);
+        assertThat(run.out() + run.err()).containsPattern("\\(\\d+ %\\), .*/s")
+                .contains("interrupted; the same command takes the backup anew");
         tell(0, "CONFIG", "SET", "rdb-key-save-delay", "0");
-        Run.expecting(0, "backup", any, backup);
+        Run.expecting(0, "backup", any, once);
+
+        run = interruptedAfter("every second can be restored", "backup", any, continuous, "--continuous", "--json");
+        ObjectMapper json = new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+        assertThat(json.readTree(run.out()).get("folder").asText()).isEqualTo(continuous);
+
         Run.expecting(0, "call", any, "FLUSHALL");
-        assertThat(Run.expecting(0, "restore", any, backup).out()).contains("Restored " + KEYS + " keys");
+        assertThat(Run.expecting(0, "restore", any, once).out()).contains("Restored " + KEYS + " keys");
     }
 
-    @Test
-    void aContinuousBackupForAProgramPrintsOneDocumentAndItsNewsAsErrors(@TempDir Path folder) throws IOException, InterruptedException {
-        cluster = EmbeddedCluster.start(1);
-        String backup = folder.resolve("backup").toString();
+    /** Ends the process as soon as it has printed a text. */
+    private Run interruptedAfter(String text, String... arguments) throws IOException, InterruptedException {
         Path out = folder.resolve("out");
-        Path news = folder.resolve("news");
-        Process process = new ProcessBuilder(CliProcess.command("backup", cluster.node(0).address(), backup, "--continuous", "--json"))
-                .redirectOutput(out.toFile()).redirectError(news.toFile()).start();
+        Path err = folder.resolve("err");
+        Process process = new ProcessBuilder(CliProcess.command(arguments)).redirectOutput(out.toFile()).redirectError(err.toFile()).start();
         try {
-            await().atMost(PATIENCE).until(() -> Files.readString(news).contains("every second can be restored"));
-            process.destroy();
-            assertThat(process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+            await().atMost(TIMEOUT).until(() -> (Files.readString(out) + Files.readString(err)).contains(text));
+            process.destroy();   // SIGTERM ends the process as SIGINT does
+            assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
         } finally {
             process.destroyForcibly();
         }
-        ObjectMapper json = new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-        assertThat(json.readTree(Files.readString(out)).get("folder").asText()).isEqualTo(backup);
+        return new Run(process.exitValue(), Files.readString(out), Files.readString(err));
     }
 }

@@ -1,0 +1,64 @@
+package io.granary.tools.continuous;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.endurance.feature.ClusterClient;
+import io.granary.node.endurance.feature.Feature;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * A client whose script appends the number of each write to two keys of one slot. It knows for each second which writes must be in the
+ * data, and which may be.
+ */
+final class NumberedWrites implements Feature.Worker {
+
+    private static final String SCRIPT = "redis.call('APPEND', KEYS[1], ARGV[1]) return redis.call('APPEND', KEYS[2], ARGV[1])";
+
+    private final String key;
+    private final String copy;
+    private final InstantSource clock;
+    /** The index is the number of the write. */
+    private final List<Long> sentMs = new ArrayList<>();
+    private final Map<Integer, Long> confirmedMs = new HashMap<>();
+
+    /** @param clock that of the machine with the backup */
+    NumberedWrites(String key, InstantSource clock) {
+        this.key = key;
+        this.copy = "{" + key + "}copy";
+        this.clock = clock;
+    }
+
+    @Override
+    public void work(ClusterClient client) throws IOException {
+        int number = sentMs.size();
+        sentMs.add(clock.millis());
+        if (!client.askFor(key, "EVAL", SCRIPT, "2", key, copy, number + " ").isError()) {
+            confirmedMs.put(number, clock.millis());
+        }
+    }
+
+    /** When the cluster has last confirmed a write. */
+    long lastConfirmedMs() {
+        assertThat(confirmedMs).as("the confirmed writes to %s", key).isNotEmpty();
+        return confirmedMs.values().stream().mapToLong(ms -> ms).max().orElseThrow();
+    }
+
+    /** Checks the data of a second: each write that was confirmed before it is there once, but none that was sent later. */
+    void assertRight(long second, long lateMs, Map<String, String> data) {
+        long atMs = second * 1000;
+        String place = "%s at the second %d, %d ms late".formatted(key, second, lateMs);
+        List<Integer> found = Stream.of(data.getOrDefault(key, "").split(" ")).filter(word -> !word.isEmpty())
+                .map(Integer::valueOf).toList();
+        assertThat(confirmedMs.keySet().stream().filter(number -> confirmedMs.get(number) < atMs && !found.contains(number)))
+                .as("the confirmed writes that are not in %s", place).isEmpty();
+        assertThat(found.stream().filter(number -> sentMs.get(number) > atMs + lateMs)).as("the later writes in %s", place).isEmpty();
+        assertThat(found).as(place).doesNotHaveDuplicates();
+        assertThat(data.get(copy)).as("the copy of %s", place).isEqualTo(data.get(key));
+    }
+}
