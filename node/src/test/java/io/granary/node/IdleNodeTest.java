@@ -7,23 +7,20 @@ import io.granary.node.config.Configuration;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** How often the regular tasks of a node run while no client sends requests. */
-@Tag("system")
 final class IdleNodeTest {
 
     private static final int TURNS = 20;
@@ -76,29 +73,30 @@ final class IdleNodeTest {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun) / TURNS;
     }
 
-    @Test
+    @Simulated
     void itRestsWithoutWork() {
         client.ask("SET", "k", "v");
         awaitRest();
     }
 
     /** Expired keys and their events must not be late, the end of a pause neither. */
-    @ParameterizedTest
-    @ValueSource(strings = {"SET k v EX 3600", "HSETEX h EX 3600 FIELDS 1 f v", "CLIENT PAUSE 3600000 WRITE"})
-    void itDoesNotRestWhileTimeMakesWork(String request) {
-        awaitRest();
-        assertThat(client.ask(request.split(" ")).text()).isIn("OK", "1");
-        assertThat(turnMs()).isLessThan(500);
+    @Simulated
+    void itDoesNotRestWhileTimeMakesWork() {
+        for (String request : List.of("SET k v EX 3600", "HSETEX h EX 3600 FIELDS 1 f v", "CLIENT PAUSE 3600000 WRITE")) {
+            client.ask("DEL", "k", "h");
+            awaitRest();
+            assertThat(client.ask(request.split(" ")).text()).isIn("OK", "1");
+            assertThat(turnMs()).as(request).isLessThan(200);
+        }
     }
 
     /** Nothing happens at that time, neither to the stream nor otherwise. */
-    @Test
+    @Simulated
     void aBlockedConsumerGetsAnEntryAsSoonAsItMayClaimIt() {
         client.ask("XADD", "s", "1", "f", "v");
         client.ask("XGROUP", "CREATE", "s", "g", "0");
         client.ask("XREADGROUP", "GROUP", "g", "first", "STREAMS", "s", ">");
-        // on a busy machine a single attempt may be late
-        assertThat(Stream.of("second", "third", "fourth").mapToLong(this::claimMs)).anyMatch(ms -> ms < CLAIM_MS + 500);
+        assertThat(Stream.of("second", "third", "fourth").mapToLong(this::claimMs)).allMatch(ms -> ms < CLAIM_MS + 300);
     }
 
     /** How long a consumer waits for the entry of another one that does not acknowledge it. */

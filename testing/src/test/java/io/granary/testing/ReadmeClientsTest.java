@@ -2,6 +2,7 @@ package io.granary.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.slots.tier.Programs;
@@ -27,6 +28,7 @@ import org.springframework.core.env.PropertiesPropertySource;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol;
+import redis.clients.jedis.exceptions.JedisDataException;
 
 /** The lines with which the README and the page of clients connect an application: no request fails while a killed primary is replaced. */
 @Tag("system")
@@ -117,8 +119,22 @@ class ReadmeClientsTest {
     void celery(TestCluster cluster) throws IOException, InterruptedException {
         EmbeddedNode owner = cluster.primaryOf(IN_SLOT_0);
         EmbeddedNode door = cluster.nodes().stream().filter(node -> node != owner).findFirst().orElseThrow();
-        String port = Integer.toString(StandaloneCutsTest.open(door));
+        String port = Integer.toString(openStandalonePort(door));
         runAndKill(cluster, owner, lines("celery", cluster).replace("PORT", port) + REST_OF_CELERY, Programs.find(PYTHON));
+    }
+
+    private static int openStandalonePort(EmbeddedNode node) {
+        try (Jedis operator = new Jedis("127.0.0.1", node.port())) {
+            for (int port = node.port() + 137; port < node.port() + 7000; port += 137) {
+                try {
+                    operator.configSet("standalone-port", Integer.toString(port));
+                    return port;
+                } catch (JedisDataException _) {
+                    // another program uses the port
+                }
+            }
+            throw new AssertionError("no port is free");
+        }
     }
 
     /** The last one of CLUSTER SLOTS, because redis-py 4.3 cannot do without the first one. */

@@ -10,10 +10,10 @@ import io.granary.node.config.Configuration;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
-import io.granary.node.embedded.ShortNodeTimeout;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
+import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.StandalonePorts;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -143,7 +143,7 @@ class ClusterDatabasesTravelTest {
         }
     }
 
-    @Test
+    @Simulated
     void aReplicaHasThemAfterAFullAndAPartialSyncAndServesThemAfterAFailover() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, FOUR)) {
             fill(cluster.node(0).port());
@@ -158,16 +158,14 @@ class ClusterDatabasesTravelTest {
                 client.ask("DEL", "{06S}late");
                 await().atMost(PATIENCE).until(() -> client.ask("WAIT", "1", "1000").equals("(integer) 1"));
             }
-            try (var _ = new ShortNodeTimeout(cluster)) {
-                cluster.node(0).stop();
-                await().until(() -> replica.view().myself().isPrimary());
-            }
+            cluster.node(0).stop();
+            await().until(() -> replica.view().myself().isPrimary());
             await().until(() -> replica.view().ok());
             requireAll(replica.port());
         }
     }
 
-    @Test
+    @Simulated
     void theyMoveWithTheirSlotWhileAClientWrites() throws InterruptedException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(2, 1, FOUR)) {
             EmbeddedNode source = cluster.node(0);
@@ -213,7 +211,7 @@ class ClusterDatabasesTravelTest {
     }
 
     /** Otherwise the replica would be empty there when it takes over. */
-    @Test
+    @Simulated
     void aReplicaWithFewerDatabasesIsRefusedWhileTheOthersHaveKeys() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, FOUR);
                 EmbeddedCluster other = EmbeddedCluster.unformed(1, "--cluster-databases", "2");

@@ -8,13 +8,13 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.simulation.Simulated;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,8 +35,7 @@ final class GossipDriverTest {
         return BusNode.start(Files.createDirectories(directory.resolve(name)), port, NODE_TIMEOUT_MS);
     }
 
-    @Test
-    @Tag("system")
+    @Simulated
     void threeNodesMeetLoseOneAndTakeItBack() throws IOException {
         try (BusNode one = start("one"); BusNode two = start("two")) {
             NodeId third;

@@ -6,13 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.LateClock;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.simulation.Simulated;
 import io.granary.node.system.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -60,8 +60,7 @@ final class IdleBusTest {
     }
 
     /** A write during the rest of the lease is noticed by a tick, which then has to schedule the next one earlier. */
-    @Test
-    @Tag("system")
+    @Simulated
     void theBusTicksNoFasterAfterEachRest() throws IOException {
         LateClock clock = new LateClock();
         CountedTicks replication = new CountedTicks();

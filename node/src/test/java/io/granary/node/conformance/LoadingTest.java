@@ -11,6 +11,7 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -105,7 +106,7 @@ class LoadingTest {
     }
 
     /** Until the whole file is loaded, clients can connect, but get a LOADING error. */
-    @Test
+    @Simulated
     void whileItLoadsClientsAreAskedToWait() throws Exception {
         save();
         int port = NodePorts.next();

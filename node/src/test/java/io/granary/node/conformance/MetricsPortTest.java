@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,7 +19,6 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -27,6 +27,7 @@ class MetricsPortTest {
 
     /** Twice the number of connections that the port accepts at the same time. */
     private static final int MANY_CONNECTIONS = 64;
+    private static final String HEALTH = "GET /healthz HTTP/1.1\r\n\r\n";
 
     @RegisterExtension
     private static final SharedServer<TestNode> NODE = SharedServer.node();
@@ -95,8 +96,7 @@ class MetricsPortTest {
         }
     }
 
-    @Test
-    @Tag("system")
+    @Simulated
     void connectionsAreFewAndEndByThemselves() throws IOException {
         try (TestNode node = TestNode.start(); Connection client = node.connect()) {
             int port = Scrape.open(client);
@@ -112,7 +112,7 @@ class MetricsPortTest {
                 Socket slow = idle.getFirst();
                 slow.getOutputStream().write('G');
                 assertThat(slow.getInputStream().read()).as("it never asks").isEqualTo(-1);
-                await().untilAsserted(() -> assertThat(Scrape.get(port, "/healthz").statusCode()).isEqualTo(200));
+                await().untilAsserted(() -> assertThat(raw(port, HEALTH)).startsWith("HTTP/1.1 200 "));
             } finally {
                 for (Socket socket : idle) {
                     socket.close();
@@ -186,16 +186,14 @@ class MetricsPortTest {
         }
     }
 
-    @Test
-    @Tag("system")
+    @Simulated
     void anEventLoopThatHangsIsTold() throws Exception {
         try (TestNode node = TestNode.start("--io-threads", "1"); Connection client = node.connect()) {
             int port = Scrape.open(client);
             Thread sleeper = Thread.ofPlatform().start(() -> client.ask("DEBUG", "SLEEP", "4"));
-            await().untilAsserted(() -> assertThat(Scrape.get(port, "/healthz").body())
-                    .isEqualTo("1 of 1 event loops have not answered for 2000 ms\n"));
+            await().untilAsserted(() -> assertThat(raw(port, HEALTH)).endsWith("\r\n1 of 1 event loops have not answered for 2000 ms\n"));
             sleeper.join();
-            await().untilAsserted(() -> assertThat(Scrape.get(port, "/healthz").statusCode()).isEqualTo(200));
+            assertThat(raw(port, HEALTH)).startsWith("HTTP/1.1 200 ");
         }
     }
 }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
-import org.junit.jupiter.api.Tag;
+import io.granary.node.simulation.Simulated;
 import org.junit.jupiter.api.Test;
 
 /** Clients learn the availability zone of each node, so that they can read from the nearest one. */
@@ -46,8 +46,7 @@ class ZonesTest {
         }
     }
 
-    @Test
-    @Tag("system")
+    @Simulated
     void withAQuorumOfZonesAnOkNeedsAReplicaInAnotherZone() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
                 1, 1, "--cluster-write-quorum", "zones", "--availability-zone", "eu-1a", "--cluster-node-timeout", "1000")) {

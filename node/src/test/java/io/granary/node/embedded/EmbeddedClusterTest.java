@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.node.conformance.JedisClients;
+import io.granary.node.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -43,7 +44,7 @@ final class EmbeddedClusterTest {
         assertThat(directory).doesNotExist();
     }
 
-    @Test
+    @Simulated
     void aNodeThatDiesFailsAndIsTakenBack() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3)) {
             EmbeddedNode third = cluster.node(2);
@@ -62,7 +63,7 @@ final class EmbeddedClusterTest {
         }
     }
 
-    @Test
+    @Simulated
     void theFirstWriteAfterARestGetsItsLease() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3); Jedis first = JedisClients.connection(cluster.node(0).port())) {
             await().atMost(PATIENCE).untilAsserted(() -> assertThat(first.info("lease"))

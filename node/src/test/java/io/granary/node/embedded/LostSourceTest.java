@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -179,6 +180,22 @@ final class LostSourceTest {
             }
             awaitEnd(first, refused, "failed");
             awaitEnd(first, first.ask("CLUSTER", "MIGRATION", "IMPORT", slot, slot).text(), "completed");
+        }
+    }
+
+    /** At any moment, also while the slots change their owner. */
+    @Simulated
+    void onlyMigrationsThatEndAsCancelledAreCounted() throws InterruptedException {
+        for (int i = 0; i < 40; i++) {
+            Connection asked = i % 2 == 0 ? target : source;
+            String slot = Integer.toString(100 + i);
+            String id = target.ask("CLUSTER", "MIGRATION", "IMPORT", slot, slot).text();
+            await().pollInterval(Duration.ofNanos(100_000)).until(() -> !field(asked, id, "state").isEmpty());
+            // a migration of an empty slot takes between one and some dozen milliseconds
+            TimeUnit.MICROSECONDS.sleep(50L * i * i);
+            String cancelled = asked.ask("CLUSTER", "MIGRATION", "CANCEL", "ID", id).text();
+            await().atMost(SOON).until(() -> Stream.of(asked, target).noneMatch(node -> field(node, id, "end_time").equals("0")));
+            assertThat(field(asked, id, "state").equals("canceled") ? "1" : "0").as("migration %d", i).isEqualTo(cancelled);
         }
     }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeView;
 import io.granary.node.conformance.JedisClients;
+import io.granary.node.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -96,7 +97,7 @@ final class ReplicaInClusterTest {
      * A container without a volume restarts at its old address as a new node without data. The replica must not replace its data with that
      * of the new node.
      */
-    @Test
+    @Simulated
     void aBlankNodeAtTheAddressOfThePrimaryDoesNotReplaceTheData() throws IOException {
         for (int i : new int[] {1, 2}) {
             cluster.node(i).stop();
@@ -113,7 +114,7 @@ final class ReplicaInClusterTest {
         assertThat(replica.dbSize()).isEqualTo(1);
     }
 
-    @Test
+    @Simulated
     void onTheMinoritySideReadsAreAnsweredWhereThatIsAllowed() {
         primary.configSet("cluster-node-timeout", "1000");
         for (int i : new int[] {1, 2, 4, 5}) {

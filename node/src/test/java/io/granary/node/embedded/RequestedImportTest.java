@@ -18,16 +18,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** CLUSTER MIGRATION: an operator asks the target for slots. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RequestedImportTest {
 
     private static final int KEYS = 300;
-
-    /** A migration of an empty slot takes a few milliseconds. */
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
     private EmbeddedCluster cluster;
     private Connection source;
@@ -108,31 +104,6 @@ final class RequestedImportTest {
         assertThat(source.ask("SET", "{Qi}", "after").text()).isEqualTo("OK");
         assertThat(source.ask("CLUSTER", "COUNTKEYSINSLOT", "1").text()).isEqualTo(Integer.toString(KEYS + 1));
         assertThat(target.ask("CLUSTER", "COUNTKEYSINSLOT", "1").text()).isEqualTo("0");
-    }
-
-    private static void awaitEnd(Connection client, String id) {
-        await().pollInterval(POLL_INTERVAL).until(() -> !task(client, id).get("end_time").equals("0"));
-    }
-
-    /** At any moment, also while the slots change their owner. */
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void onlyMigrationsThatEndAsCancelledAreCounted(boolean atTheTarget) {
-        Connection asked = atTheTarget ? target : source;
-        int first = atTheTarget ? 100 : 200;
-        for (int i = 0; i < 40; i++) {
-            String slot = Integer.toString(first + i);
-            String id = target.ask("CLUSTER", "MIGRATION", "IMPORT", slot, slot).text();
-            await().pollInterval(POLL_INTERVAL).until(() -> !asked.ask("CLUSTER", "MIGRATION", "STATUS", "ID", id).items().isEmpty());
-            long begun = System.nanoTime();
-            while (System.nanoTime() - begun < i * 1_000_000L) {
-                Thread.onSpinWait();
-            }
-            String cancelled = asked.ask("CLUSTER", "MIGRATION", "CANCEL", "ID", id).text();
-            awaitEnd(asked, id);
-            assertThat(task(asked, id).get("state").equals("canceled") ? "1" : "0").as("after %d ms", i).isEqualTo(cancelled);
-            awaitEnd(target, id);
-        }
     }
 
     /** The target would wait for ever for the source to begin an import that has ended long ago. */

@@ -3,6 +3,7 @@ package io.granary.node.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
@@ -10,6 +11,8 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -37,9 +40,8 @@ final class SlotFlushTest {
     }
 
     private static void fill(Connection client) {
-        for (int i = 0; i < KEYS; i++) {
-            assertThat(client.ask("SET", TAG + i, "value").text()).isEqualTo("OK");
-        }
+        Stream<String> pairs = IntStream.range(0, KEYS).boxed().flatMap(i -> Stream.of(TAG + i, "value"));
+        assertThat(client.ask(Stream.concat(Stream.of("MSET"), pairs).toArray(String[]::new)).text()).isEqualTo("OK");
     }
 
     private static String count(Connection client) {
@@ -95,26 +97,28 @@ final class SlotFlushTest {
         }
     }
 
-    @Test
+    @Simulated
     void whatIsDeletedDoesNotComeBackWithAMove() throws IOException {
-        for (int i = 0; i < 6; i++) {
-            EmbeddedNode source = cluster.node(i % 2);
-            EmbeddedNode target = cluster.node(1 - i % 2);
-            try (Connection from = Connection.to(source.port()); Connection to = Connection.to(target.port())) {
-                fill(from);
-                String[] request = {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", target.id().hex()};
-                await().until(() -> from.ask(request).text(), "OK"::equals);
-                // The moments lie before, in and behind the hand-over.
-                await().pollDelay(Duration.ofMillis(4L * i)).until(() -> true);
-                Frame answer = from.ask("CLUSTER", "FLUSHSLOT", "0");
-                await().until(() -> target.view().isMine(0));
-                if (answer.isError()) {
-                    assertThat(answer.text()).startsWith("MOVED 0 ");
-                    assertThat(count(to)).isEqualTo(Integer.toString(KEYS));
-                    assertThat(to.ask("CLUSTER", "FLUSHSLOT", "0").text()).isEqualTo("OK");
+        try (EmbeddedCluster own = EmbeddedCluster.startWithReplicas(2, 1)) {
+            for (int i = 0; i < 6; i++) {
+                EmbeddedNode source = own.node(i % 2);
+                EmbeddedNode target = own.node(1 - i % 2);
+                try (Connection from = Connection.to(source.port()); Connection to = Connection.to(target.port())) {
+                    fill(from);
+                    String[] request = {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", target.id().hex()};
+                    await().until(() -> from.ask(request).text(), "OK"::equals);
+                    // The moments lie before, in and behind the hand-over.
+                    await().pollDelay(Duration.ofMillis(4L * i)).until(() -> true);
+                    Frame answer = from.ask("CLUSTER", "FLUSHSLOT", "0");
+                    await().until(() -> target.view().isMine(0));
+                    if (answer.isError()) {
+                        assertThat(answer.text()).startsWith("MOVED 0 ");
+                        assertThat(count(to)).isEqualTo(Integer.toString(KEYS));
+                        assertThat(to.ask("CLUSTER", "FLUSHSLOT", "0").text()).isEqualTo("OK");
+                    }
+                    assertThat(count(to)).isEqualTo("0");
+                    await().until(() -> source.view().owner(0).id().equals(target.id()));
                 }
-                assertThat(count(to)).isEqualTo("0");
-                await().until(() -> source.view().owner(0).id().equals(target.id()));
             }
         }
     }

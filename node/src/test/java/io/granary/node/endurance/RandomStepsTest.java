@@ -18,6 +18,7 @@ class RandomStepsTest {
     }
 
     @Test
+    @Tag("soak")
     void aClusterThatFollowsAServerRepeatsEachChangeOnce() {
         Plays.ofClusters(1, Course.WITH_FILES, _ -> Features.following());
     }

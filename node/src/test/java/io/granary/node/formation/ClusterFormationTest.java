@@ -14,6 +14,7 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
+import io.granary.node.simulation.Simulated;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -113,7 +114,7 @@ class ClusterFormationTest {
         assertThat(view(5).myself().primary()).isEqualTo(view(2).myself().id());
     }
 
-    @Test
+    @Simulated
     void noReplicaFollowsAPrimaryInItsOwnZone() throws Exception {
         String[] zones = {"a", "b", "c", "a", "b", "c"};
         for (int i = 0; i < NODES; i++) {
@@ -126,7 +127,7 @@ class ClusterFormationTest {
         }
     }
 
-    @Test
+    @Simulated
     void eachMachineGetsOnePrimaryAndTheReplicaOfAnother() throws Exception {
         String[] machines = {"a", "a", "b", "b", "c", "c"};
         for (int i = 0; i < NODES; i++) {
@@ -140,7 +141,7 @@ class ClusterFormationTest {
                 .noneMatch(replica -> machines[ids.indexOf(replica.id())].equals(machines[ids.indexOf(replica.primary())])));
     }
 
-    @Test
+    @Simulated
     void nodesThatHaveAllMovedFindEachOther() throws Exception {
         for (int i = 0; i < NODES; i++) {
             start(i);
@@ -160,7 +161,7 @@ class ClusterFormationTest {
         assertThat(view(0).nodes()).extracting(NodeView::port).containsExactlyInAnyOrderElementsOf(ports);
     }
 
-    @Test
+    @Simulated
     void differentPlansAreNoPlan() throws Exception {
         for (int i = 0; i < NODES; i++) {
             if (i == 5) {

@@ -7,7 +7,7 @@ import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
-import io.granary.node.embedded.ShortNodeTimeout;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.tier.Programs;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.SampleValues;
@@ -143,7 +143,7 @@ class StandaloneDataTest {
         }
     }
 
-    @Test
+    @Simulated
     @Tag("system")
     void aReplicaHasThemAfterAFailover() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
@@ -154,19 +154,16 @@ class StandaloneDataTest {
                 assertThat(client.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
                 assertThat(client.ask("DEL", "last")).isEqualTo("(integer) 1");
                 assertThat(client.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
-                try (var _ = new ShortNodeTimeout(cluster)) {
-                    cluster.node(0).stop();
-                    assertThat(client.rest()).isEmpty();
-                    await().until(() -> cluster.node(3).view().isMine(0));
-                }
+                cluster.node(0).stop();
+                assertThat(client.rest()).isEmpty();
+                await().until(() -> cluster.node(3).view().isMine(0));
             }
-            // a client that has waited for a new owner longer than the node timeout loses its connection
-            await().atMost(PATIENCE).ignoreExceptionsInstanceOf(UncheckedIOException.class).untilAsserted(() -> requireAll(port));
+            requireAll(port);
         }
     }
 
     /** Clients write while the slot moves. Each of them loses its connection, and repeats what was not acknowledged. */
-    @Test
+    @Simulated
     void aMoveOfTheSlotTakesThemAlong() throws InterruptedException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(2, 1)) {
             int port = StandalonePorts.open(cluster.node(0));
@@ -196,7 +193,7 @@ class StandaloneDataTest {
     }
 
     /** Tools such as redis-cli --cluster reshard see only the keys of the cluster. */
-    @Test
+    @Simulated
     void aClientThatWasConnectedCannotWriteWhileAToolMovesTheSlot() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2)) {
             int port = StandalonePorts.open(cluster.node(0));
@@ -211,8 +208,7 @@ class StandaloneDataTest {
     }
 
     /** Its node cannot deliver the replies that it has got from the former owner. */
-    @Test
-    @Tag("system")
+    @Simulated
     void aClientThatReadsNothingIsDisconnectedWhenTheOwnerChanges() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--cluster-node-timeout", "2000")) {
             EmbeddedNode node = cluster.node(1);

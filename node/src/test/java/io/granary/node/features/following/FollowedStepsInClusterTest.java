@@ -7,6 +7,8 @@ import io.granary.gossip.NodeId;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
 import java.io.IOException;
@@ -21,29 +23,27 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 
 /** Two runners bring the same changes to a cluster whose slots move, and whose primaries fail. */
-@Tag("system")
-@Tag("seeded")
 final class FollowedStepsInClusterTest {
 
-    private static final Duration LONG = Duration.ofMinutes(3);
-    private static final int EVENTS = Integer.getInteger("granary.events", 4);
+    private static final Duration LONG = Duration.ofMinutes(1);
+    private static final int EVENTS = 4;
     private static final List<Integer> SLOTS = List.of(0, 5000, 10_000, Slot.COUNT - 1);
     private static final long UNITS_BETWEEN_EVENTS = 100;
 
-    private final long seed = Long.getLong("granary.seed", 1);
-    private final SplittableRandom random = new SplittableRandom(seed);
-    private final TestSource source = new TestSource(seed);
     private final SlotTags tags = new SlotTags();
+    private SplittableRandom random;
+    private TestSource source;
 
-    @Test
+    @Simulated
+    @Tag("system")
     void eachChangeArrivesOnceAndInOrderWhateverFails() throws Exception {
-        System.out.println("seed " + seed);
+        random = new SplittableRandom(Simulation.seed());
+        source = new TestSource(Simulation.seed());
         AtomicLong end = new AtomicLong(Long.MAX_VALUE);
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--appendonly", "yes");
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--appendonly", "yes", "--cluster-node-timeout", "2000");
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
                 long units = play(cluster, threads, end);
@@ -82,16 +82,14 @@ final class FollowedStepsInClusterTest {
 
     private void check(EmbeddedCluster cluster, int slot, long units) {
         try (Jedis owner = new Jedis("127.0.0.1", owner(cluster, slot).port())) {
-            assertThat(owner.lrange("{" + tags.of(slot) + "}list", 0, -1)).as("slot %s, seed %s", slot, seed)
-                    .isEqualTo(TestSource.list(units));
-            assertThat(owner.get("{" + tags.of(slot) + "}sum")).as("slot %s, seed %s", slot, seed)
-                    .isEqualTo(Long.toString(source.sum(slot, units)));
+            assertThat(owner.lrange("{" + tags.of(slot) + "}list", 0, -1)).as("slot %s", slot).isEqualTo(TestSource.list(units));
+            assertThat(owner.get("{" + tags.of(slot) + "}sum")).as("slot %s", slot).isEqualTo(Long.toString(source.sum(slot, units)));
         }
     }
 
     private void awaitUnits(Map<Integer, AtomicLong> sent) {
         long before = sent.values().stream().mapToLong(AtomicLong::get).min().orElseThrow();
-        await().atMost(LONG).alias("units are sent, seed " + seed).until(
+        await().atMost(LONG).alias("units are sent").until(
                 () -> sent.values().stream().mapToLong(AtomicLong::get).min().orElseThrow() >= before + UNITS_BETWEEN_EVENTS);
     }
 
@@ -112,27 +110,27 @@ final class FollowedStepsInClusterTest {
             SlotMoves.move(owner, other, slot, slot);
         } else if (event == 1 && !replicas.isEmpty()) {
             ask(replicas.getFirst(), "CLUSTER", "FAILOVER");
-            await().atMost(LONG).alias("the replica takes over, seed " + seed).until(() -> cluster.nodes().stream().allMatch(
+            await().atMost(LONG).alias("the replica takes over").until(() -> cluster.nodes().stream().allMatch(
                     node -> node.view().owner(slot).id().equals(replicas.getFirst().id())));
         } else if (event == 2) {
             ask(owner, "CLIENT", "PAUSE", "300", "WRITE");
         } else {
             owner.stop();
             if (!replicas.isEmpty() && random.nextBoolean()) {
-                await().atMost(LONG).alias("the replica takes over, seed " + seed)
+                await().atMost(LONG).alias("the replica takes over")
                         .until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning)
                         .allMatch(node -> node.view().owner(slot).id().equals(replicas.getFirst().id())));
             }
             owner.start();
         }
         cluster.awaitOk();
-        await().atMost(LONG).alias("all nodes are in sync, seed " + seed)
+        await().atMost(LONG).alias("all nodes are in sync")
                 .until(() -> cluster.nodes().stream().allMatch(EmbeddedNode::isInSync));
     }
 
     private void ask(EmbeddedNode node, String... request) {
         try (Wire client = Wire.to(node.port())) {
-            assertThat(client.ask(request)).as("seed %s", seed).isEqualTo("OK");
+            assertThat(client.ask(request)).isEqualTo("OK");
         }
     }
 }

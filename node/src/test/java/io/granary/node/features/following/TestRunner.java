@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TestRunner implements Runnable {
 
-    private static final int ERRORS_MAX = 3000;
+    private static final int ERRORS_MAX = 600;
+    private static final int REST_MS_MAX = 100;
 
     private final EmbeddedCluster cluster;
     private final TestSource source;
@@ -64,7 +65,7 @@ final class TestRunner implements Runnable {
             throw new AssertionError("slot " + slot + " does not go on");
         }
         try {
-            Thread.sleep(10);
+            Thread.sleep(random.nextInt(REST_MS_MAX));
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             throw new AssertionError("interrupted");

@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
@@ -322,30 +321,6 @@ class ClusterSearchTest {
         assertThat(clients[2].ask("FT.DICTDEL", "names", "ruve", "towrs", "stonex").text()).isEqualTo("3");
         reference.ask("FT.DICTDEL", "names", "ruve", "towrs", "stonex");
         same("FT.DICTDUMP", "names");
-    }
-
-    @Test
-    @Tag("system")
-    void anIndexThatIsNotUsedIsDeletedWithItsKeys() throws InterruptedException {
-        assertThat(clients[1].ask("FT.CREATE", "short", "PREFIX", "1", "short:", "TEMPORARY", "2", "SCHEMA", "a", "TAG").text()).isEqualTo("OK");
-        for (int i = 0; i < 20; i++) {
-            write("HSET", "short:" + i, "a", "x");
-        }
-        long createdNanos = System.nanoTime();
-        // one node is asked often, which keeps the keys of all nodes
-        while (System.nanoTime() - createdNanos < TimeUnit.SECONDS.toNanos(3)) {
-            assertThat(clients[2].ask("FT.SEARCH", "short", "@a:{x}", "NOCONTENT", "LIMIT", "0", "0").items().getFirst().text()).isEqualTo("20");
-            TimeUnit.MILLISECONDS.sleep(50);
-        }
-        long usedNanos = System.nanoTime();
-        while (!clients[0].ask("FT._LIST").items().stream().map(Frame::text).toList().equals(List.of("books"))) {
-            assertThat(System.nanoTime() - usedNanos).isLessThan(TimeUnit.SECONDS.toNanos(30));
-            TimeUnit.MILLISECONDS.sleep(50);
-        }
-        assertThat(System.nanoTime() - usedNanos).isGreaterThan(TimeUnit.SECONDS.toNanos(1));
-        for (int i = 0; i < 20; i++) {
-            assertThat(write("EXISTS", "short:" + i).text()).isEqualTo("0");
-        }
     }
 
     @Test

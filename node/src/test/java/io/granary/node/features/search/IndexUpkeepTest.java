@@ -4,11 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.TestNode;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.simulation.Simulated;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What a node does for indexes while it has time, and what FT.INFO tells meanwhile. */
@@ -79,7 +84,7 @@ class IndexUpkeepTest {
         }
     }
 
-    @Test
+    @Simulated
     void aTemporaryIndexIsDeletedWithItsKeysIfNobodyUsesIt() {
         try (TestNode node = TestNode.start(); Connection client = node.connect()) {
             client.ask("HSET", "news:1", "t", "a");
@@ -88,6 +93,23 @@ class IndexUpkeepTest {
             assertThat(client.ask("FT.CREATE", "used", "TEMPORARY", "3600", "PREFIX", "1", "oth", "SCHEMA", "t", "TAG").text()).isEqualTo("OK");
             await().atMost(PATIENCE).until(() -> client.ask("FT._LIST").items().size() == 1);
             assertThat(client.ask("KEYS", "*").items()).extracting(Frame::text).containsExactly("other");
+        }
+    }
+
+    @Simulated
+    void aTemporaryIndexOfAClusterStaysWhileOneNodeUsesIt() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(3); Connection first = Connection.to(cluster.node(0).port());
+                Connection second = Connection.to(cluster.node(1).port()); Connection third = Connection.to(cluster.node(2).port())) {
+            List<Connection> all = List.of(first, second, third);
+            assertThat(second.ask("FT.CREATE", "short", "TEMPORARY", "2", "SCHEMA", "a", "TAG").text()).isEqualTo("OK");
+            // only the owner of a key accepts it
+            IntStream.range(0, 20).forEach(i -> all.forEach(node -> node.ask("HSET", "short:" + i, "a", "x")));
+
+            await().during(Duration.ofSeconds(5)).pollInterval(Duration.ofMillis(200)).untilAsserted(() -> assertThat(
+                    third.ask("FT.SEARCH", "short", "@a:{x}", "LIMIT", "0", "0").items().getFirst().text()).isEqualTo("20"));
+
+            await().atLeast(Duration.ofSeconds(1)).until(() -> first.ask("FT._LIST").items().isEmpty());
+            assertThat(all).extracting(node -> node.ask("DBSIZE").text()).containsOnly("0");
         }
     }
 }

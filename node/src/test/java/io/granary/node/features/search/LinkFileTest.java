@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.TestNode;
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
@@ -15,10 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node finds the links between vectors in a file when it starts again. */
 class LinkFileTest {
@@ -69,14 +67,22 @@ class LinkFileTest {
         return found.stream().skip(1).map(Frame::text).toList();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aRestartedNodeTakesTheLinksFromItsFile(boolean clustered) {
+    @Simulated
+    void aRestartedNodeTakesTheLinksFromItsFile() {
+        restart(false);
+    }
+
+    @Simulated
+    void aRestartedNodeOfAClusterTakesTheLinksFromItsFile() {
+        restart(true);
+    }
+
+    private void restart(boolean clustered) {
         Path file = folder.resolve(clustered ? "search-links-cluster" : "search-links");
         List<String> before;
         try (TestNode node = start(clustered, "3600 1"); Connection client = node.connect()) {
             fill(client);
-            await().atMost(PATIENCE).until(() -> Files.exists(file));
+            await().atMost(PATIENCE).pollInterval(Duration.ofSeconds(1)).until(() -> Files.exists(file));
             before = nearest(client);
             assertThat(before).hasSize(5).startsWith("d:0");
             assertThat(client.ask("SAVE").text()).isEqualTo("OK");
@@ -88,7 +94,7 @@ class LinkFileTest {
         }
     }
 
-    @Test
+    @Simulated
     void aDamagedFileIsReplaced() throws IOException {
         Path file = folder.resolve("search-links");
         Files.writeString(file, "damaged");

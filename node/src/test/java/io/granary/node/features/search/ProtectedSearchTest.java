@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Searches over all shards need the rights of the client for the keys of the index, and those of {@code masteruser} on the other nodes. */
@@ -76,8 +76,7 @@ class ProtectedSearchTest {
         }
     }
 
-    @Test
-    @Tag("system")
+    @Simulated
     void aReplicaAnswersForADeadPrimaryButDoesNotHaveItsCursors() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "2000");
                 Connection client = Connection.to(cluster.node(0).port());
@@ -103,8 +102,7 @@ class ProtectedSearchTest {
         }
     }
 
-    @Test
-    @Tag("system")
+    @Simulated
     void aDeadShardWithoutAReplicaIsAClearError() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-require-full-coverage", "no");
                 Connection client = Connection.to(cluster.node(0).port())) {
@@ -113,7 +111,7 @@ class ProtectedSearchTest {
             cluster.node(2).stop();
             long begun = System.nanoTime();
             assertThat(client.ask("FT.SEARCH", "books", "*", "TIMEOUT", "300").text()).isEqualTo("Timeout limit was reached");
-            assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(10));
+            assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(1));
             // only now may the others take the node for dead
             for (int i = 0; i < 2; i++) {
                 try (Connection survivor = Connection.to(cluster.node(i).port())) {

@@ -8,6 +8,7 @@ import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.OwnerChanges;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.node.tls.TestCertificates;
@@ -49,7 +50,7 @@ class SentinelPortTest {
         assertThat(ask(node.port(), "CONFIG", "SET", directive, value)).containsExactly("OK");
     }
 
-    @Test
+    @Simulated
     void allNodesNameTheOwnerAndAnnounceEachChange() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             Sentinels sentinels = Sentinels.open(cluster);

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.conformance.LateClock;
 import io.granary.node.conformance.Patience;
 import io.granary.node.conformance.TestNode;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -107,14 +108,14 @@ class ReplicaLimitsTest {
         }
     }
 
-    @Test
+    @Simulated
     void pingsComeInTheStream() {
         try (TestNode node = start("--repl-ping-replica-period", "1"); TestReplica replica = online(node)) {
             assertThat(replica.read(2 * request("PING").length())).isEqualTo(request("PING") + request("PING"));
         }
     }
 
-    @Test
+    @Simulated
     void theBacklogIsFreedAfterItsTtlWithoutReplicas() {
         try (TestNode node = start(); Connection client = node.connect()) {
             online(node).close();
@@ -132,7 +133,7 @@ class ReplicaLimitsTest {
         }
     }
 
-    @Test
+    @Simulated
     void aReplicaThatWaitsIsKeptAwake() {
         try (TestNode node = start("--repl-diskless-sync-delay", "100"); Connection client = node.connect();
                 TestReplica replica = TestReplica.to(node.port()).introduced()) {

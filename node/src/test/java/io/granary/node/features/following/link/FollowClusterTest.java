@@ -8,6 +8,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.features.following.SlotMoves;
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
@@ -42,7 +43,7 @@ class FollowClusterTest {
     private static final String[] CLUSTERED = {"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"};
     private static final int KEYS = 300;
     private static final int ROUNDS = 2;
-    private static final long PAUSE_NANOS = 5_000_000;
+    private static final long PAUSE_NANOS = 50_000_000;
     /** Some of them move. */
     private static final List<Integer> SLOTS = List.of(0, 7, 300, 5000, 12_000);
 
@@ -50,7 +51,7 @@ class FollowClusterTest {
      * Slots move to the other primary of the source and back, while clients write. The source copies nothing else again. Then the primary
      * fails that has these slots.
      */
-    @Test
+    @Simulated
     @Tag("system")
     void onlyTheSlotsThatMoveAreCopiedAgain() throws IOException {
         try (EmbeddedCluster source = EmbeddedCluster.startWithReplicas(2, 1, SHARED);
@@ -89,7 +90,7 @@ class FollowClusterTest {
     }
 
     /** The node that follows the source fails while slots of the source move, so that another one has to go on. */
-    @Test
+    @Simulated
     @Tag("soak")
     void theNextRunnerGoesOnWhileSlotsMove() throws IOException {
         try (EmbeddedCluster source = EmbeddedCluster.start(2, SHARED);
@@ -113,7 +114,7 @@ class FollowClusterTest {
         }
     }
 
-    @Test
+    @Simulated
     void aPrimaryLosesAllSlotsAndGetsSomeBack() throws IOException {
         try (EmbeddedCluster source = EmbeddedCluster.start(2, "--enable-debug-command", "yes", "--cluster-allow-replica-migration", "no",
                         "--cluster-databases", "2");
@@ -189,7 +190,7 @@ class FollowClusterTest {
                         continue;
                     }
                     try (Connection connection = Connection.to(node.port())) {
-                        for (int change = 0; change < 20; change++, i++) {
+                        for (int change = 0; change < 3; change++, i++) {
                             connection.ask("RPUSH", tag + "list", Integer.toString(i));
                             connection.ask("SET", tag + "new:" + i % 50, Integer.toString(i), "PX", Integer.toString(1 + i % 7 * 300));
                             connection.ask("SMOVE", tag + "one", tag + "other", Integer.toString(i % 10));

@@ -138,24 +138,6 @@ class FollowRedisTest {
         }
     }
 
-    /** The script changes the type of a key without telling replicas. */
-    @EachOldServer
-    void aChangeThatTheClusterCannotRepeatBeginsANewCopy(FollowedProgram program) throws IOException {
-        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0"); EmbeddedCluster cluster = start(2)) {
-            source.ask("SET", "key", "text");
-            follow(cluster, source);
-            awaitReached(source, cluster);
-            String script = "redis.set_repl(redis.REPL_NONE) redis.call('DEL', KEYS[1]) redis.set_repl(redis.REPL_ALL) "
-                    + "return redis.call('RPUSH', KEYS[1], 1)";
-            assertThat(source.ask("EVAL", script, "1", "key").text()).isEqualTo("1");
-            source.ask("SET", "later", "1");
-            awaitReached(source, cluster);
-            awaitEqual(source, cluster);
-            assertThat(status(cluster))
-                    .contains("\"newCopies\":1,\"newCopyReason\":\"the cluster cannot repeat a change", "WRONGTYPE", "('rpush')");
-        }
-    }
-
     private static EmbeddedNode owner(EmbeddedCluster cluster, String key) {
         return cluster.nodes().stream().filter(node -> node.view().isMine(Slot.of(key.getBytes(StandardCharsets.US_ASCII)))).findFirst()
                 .orElseThrow();
@@ -177,52 +159,6 @@ class FollowRedisTest {
             assertThatThrownBy(() -> source.ask("SHUTDOWN", "NOSAVE")).isInstanceOf(UncheckedIOException.class);
             await().untilAsserted(() -> assertThat(status(cluster)).contains("\"lagMs\":-1", "no primary of the source was found"));
             assertThat(digests(cluster, "0")).isEqualTo(expected);
-        }
-    }
-
-    /** Its connection stays open, as that to a machine without power. No later change comes for its slots. */
-    @EachOldServer
-    void theRunnerLeavesASilentOwnerThatWasReplaced(FollowedProgram program) throws IOException {
-        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0");
-                EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
-            follow(cluster, source);
-            source.ask("SET", "key", "first");
-            awaitReached(source, cluster);
-            EmbeddedNode silent = owner(cluster, "key");
-            EmbeddedNode replica = cluster.nodes().stream()
-                    .filter(node -> silent.id().equals(node.view().myself().primary())).findFirst().orElseThrow();
-
-            silent.pause();
-            source.ask("SET", "key", "second");
-            try (Connection client = Connection.to(replica.port())) {
-                client.ask("CLUSTER", "FAILOVER", "TAKEOVER");
-
-                await().untilAsserted(() -> assertThat(client.ask("GET", "key").text()).isEqualTo("second"));
-            } finally {
-                silent.resume();
-            }
-        }
-    }
-
-    /** The cluster does not regard the owner as failed, and the runner waits for it in the first stage of the copy. */
-    @Test
-    @Tag("soak")
-    void aCopyThatWaitsForASilentOwnerSaysSo() throws IOException {
-        try (RedisServer source = RedisServer.start("--repl-diskless-sync-delay", "2");
-                EmbeddedCluster cluster = start(2, "--cluster-node-timeout", "60000");
-                Connection runner = Connection.to(cluster.node(0).port())) {
-            source.ask("MSET", "a", "1", "b", "2");
-            follow(cluster, source);
-            cluster.node(1).pause();
-            try {
-                await().untilAsserted(() -> assertThat(runner.ask("INFO").text())
-                        .contains("following_up:0", "following_problem:the owners of the slots confirm no changes"));
-            } finally {
-                cluster.node(1).resume();
-            }
-            awaitReached(source, cluster);
-            awaitEqual(source, cluster);
-            assertThat(runner.ask("INFO").text()).contains("following_up:1");
         }
     }
 

@@ -1,37 +1,34 @@
 package io.granary.node.features.following.link;
 
+import static io.granary.node.features.following.link.SourceNode.ask;
+import static io.granary.node.features.following.link.SourceNode.status;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.SlotTags;
-import io.granary.slots.tier.EachOldServer;
 import io.granary.slots.transcript.Connection;
-import io.granary.slots.transcript.RedisServer;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Another node becomes the runner at the end of a take-over. */
-@ExtendWith(Patience.class)
-@Tag("system")
 class NextRunnerTest {
 
     private static final Duration LONG = Duration.ofSeconds(90);
     private static final String REPLICAS = "min-replicas-to-write";
     private static final String KEY = "{" + new SlotTags().of(Target.CLUSTER_HOME) + "}new";
 
-    @EachOldServer
-    void itUndoesOrKeepsWhatTheLastOneHasBegun(FollowedProgram program) throws IOException {
-        try (RedisServer source = program.start("--repl-diskless-sync-delay", "0");
-                EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
+    @Simulated
+    @Tag("system")
+    void itUndoesOrKeepsWhatTheLastOneHasBegun() throws IOException {
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             source.ask("SET", "before", "value");
             EmbeddedNode first = runner(cluster);
             refuseWrites(source);
-            ask(first, "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source.port()));
+            source.followWith(cluster);
             awaitWrites(source);
             awaitCopy(first);
 
@@ -46,7 +43,7 @@ class NextRunnerTest {
 
             // only the node that fails knows that the cluster has taken over, and a client has written there
             awaitCopy(first);
-            String copies = fact(source, "sync_full");
+            long copies = source.number("sync_full");
             ask(first, "CLUSTER", "FOLLOW", "END");
             // WAIT waits only for the writes of its own connection
             try (Connection client = Connection.to(first.port())) {
@@ -58,9 +55,9 @@ class NextRunnerTest {
                     cluster.nodes().stream().anyMatch(node -> node.isRunning() && node.view().isMine(Target.CLUSTER_HOME)));
             first.start();
             cluster.awaitOk();
-            await().atMost(LONG).until(() -> ask(runner(cluster), "CLUSTER", "FOLLOW", "STATUS").contains("\"ended\""));
+            await().atMost(LONG).until(() -> status(runner(cluster)).contains("\"ended\""));
             assertThat(ask(runner(cluster), "GET", KEY)).isEqualTo("value");
-            assertThat(fact(source, "sync_full")).isEqualTo(copies);
+            assertThat(source.number("sync_full")).isEqualTo(copies);
         }
     }
 
@@ -69,7 +66,7 @@ class NextRunnerTest {
     }
 
     /** The replica of the runner takes its place. */
-    private static void handOver(EmbeddedCluster cluster) throws IOException {
+    private static void handOver(EmbeddedCluster cluster) {
         EmbeddedNode before = runner(cluster);
         EmbeddedNode replica = cluster.nodes().stream().filter(node -> before.id().equals(node.view().myself().primary())).findFirst()
                 .orElseThrow();
@@ -79,26 +76,16 @@ class NextRunnerTest {
     }
 
     /** The source refuses writes, as after a take-over that was interrupted. */
-    private static void refuseWrites(RedisServer source) {
+    private static void refuseWrites(SourceNode source) {
         source.ask("CONFIG", "SET", REPLICAS, "1000000");
     }
 
-    private static void awaitWrites(RedisServer source) {
+    private static void awaitWrites(SourceNode source) {
         await().atMost(LONG).until(() -> source.ask("CONFIG", "GET", REPLICAS).items().getLast().text().equals("0"));
     }
 
     /** A take-over begins only when the copy is complete. Until then, another runner would begin a new copy, which deletes all keys. */
     private static void awaitCopy(EmbeddedNode runner) {
-        await().atMost(LONG).until(() -> ask(runner, "CLUSTER", "FOLLOW", "STATUS").contains("\"phase\":\"following\",\"keys\""));
-    }
-
-    private static String fact(RedisServer source, String name) {
-        return UpstreamServers.facts(source.ask("INFO", "stats").text()).getOrDefault(name, "");
-    }
-
-    private static String ask(EmbeddedNode node, String... request) throws IOException {
-        try (Connection connection = Connection.to(node.port())) {
-            return connection.ask(request).text();
-        }
+        await().atMost(LONG).until(() -> status(runner).contains("\"phase\":\"following\",\"keys\""));
     }
 }

@@ -1,10 +1,13 @@
-package io.granary.testing;
+package io.granary.node.standalone;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.embedded.Cuts;
+import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,57 +16,35 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisConnectionException;
-import redis.clients.jedis.exceptions.JedisDataException;
 
 /** What clients of the standalone server inside a cluster see when the network between its nodes is cut. */
-@GranaryTest(directives = {"--cluster-write-quorum", "majority"})
-@Tag("system")
 class StandaloneCutsTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int REPLY_MS_MAX = 40_000;
-    private static final int PORT_DISTANCE = 137;
-    private static final int TRIES = 50;
-    /** A key in the slot of the server, so that its primary is the one that serves the server. */
-    private static final String IN_SLOT_0 = "{06S}";
+    private static final long REST_NANOS = 2_000_000;
 
-    private final TestCluster cluster;
+    private final Cuts cuts = new Cuts();
     private final Map<EmbeddedNode, Integer> ports = new HashMap<>();
-
-    StandaloneCutsTest(TestCluster cluster) {
-        this.cluster = cluster;
-    }
+    private EmbeddedCluster cluster;
+    /** The node that serves the server at first. */
+    private EmbeddedNode owner;
 
     @BeforeEach
-    void open() {
-        cluster.nodes().forEach(node -> ports.put(node, open(node)));
+    void start() {
+        cluster = cuts.start("--cluster-write-quorum", "majority", "--cluster-node-timeout", "2000");
+        owner = cluster.node(0);
+        cluster.nodes().forEach(node -> ports.put(node, StandalonePorts.open(node)));
     }
 
     @AfterEach
-    void heal() {
-        cluster.heal();
-        cluster.awaitOk();
-    }
-
-    static int open(EmbeddedNode node) {
-        try (Jedis operator = new Jedis("127.0.0.1", node.port())) {
-            for (int i = 1; i < TRIES; i++) {
-                int port = node.port() + i * PORT_DISTANCE;
-                try {
-                    operator.configSet("standalone-port", Integer.toString(port));
-                    return port;
-                } catch (JedisDataException _) {
-                    // another program uses the port
-                }
-            }
-            throw new AssertionError("no port is free");
-        }
+    void stop() {
+        cluster.close();
     }
 
     private Jedis clientOf(EmbeddedNode node) {
@@ -75,9 +56,8 @@ class StandaloneCutsTest {
     }
 
     /** The old owner still reaches its own clients. Nothing that it acknowledges may be missing at the new one. */
-    @Test
+    @Simulated
     void nothingIsLostWithAnOwnerThatIsCutOff() throws InterruptedException {
-        EmbeddedNode owner = cluster.primaryOf(IN_SLOT_0);
         Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
         AtomicBoolean writing = new AtomicBoolean(true);
         List<Thread> writers = new ArrayList<>();
@@ -86,13 +66,13 @@ class StandaloneCutsTest {
         }
         await().atMost(PATIENCE).until(() -> acknowledged.size() > 100);
 
-        cluster.isolate(owner);
+        cuts.isolate(owner);
 
-        await().atMost(PATIENCE).until(() -> cluster.primaryOf(IN_SLOT_0) != owner);
+        await().atMost(PATIENCE).until(() -> cluster.node(3).view().isMine(0));
         int before = acknowledged.size();
         await().atMost(PATIENCE).until(() -> acknowledged.size() > before + 100);
         writing.set(false);
-        cluster.heal();
+        cuts.heal();
         for (Thread writer : writers) {
             writer.join();
         }
@@ -108,6 +88,7 @@ class StandaloneCutsTest {
                     String text = node.port() + "-" + i + "-" + j;
                     client.rpush("written", text);
                     acknowledged.add(text);
+                    LockSupport.parkNanos(REST_NANOS);
                 }
             } catch (JedisConnectionException _) {
                 // the owner has changed, or is not known
@@ -116,18 +97,17 @@ class StandaloneCutsTest {
     }
 
     /** The cluster keeps the owner, because all other nodes reach it. A client would wait for ever. */
-    @Test
+    @Simulated
     void aClientDoesNotWaitForAnOwnerThatItsNodeCannotReach() {
-        EmbeddedNode owner = cluster.primaryOf(IN_SLOT_0);
         EmbeddedNode lonely = otherThan(owner);
         try (Jedis client = clientOf(lonely); Jedis other = clientOf(otherThan(owner, lonely))) {
             client.set("k", "v");
-            cluster.cut(owner, lonely);
+            cuts.cut(owner, lonely);
             assertThatThrownBy(() -> client.get("k")).isInstanceOf(JedisConnectionException.class).hasMessageNotContaining("timed out");
             assertThat(other.get("k")).isEqualTo("v");
-            assertThat(cluster.primaryOf(IN_SLOT_0)).isSameAs(owner);
+            assertThat(cluster.nodes()).filteredOn(node -> node.view().isMine(0)).containsExactly(owner);
         }
-        cluster.heal();
+        cuts.heal();
         try (Jedis client = clientOf(lonely)) {
             assertThat(client.get("k")).isEqualTo("v");
         }

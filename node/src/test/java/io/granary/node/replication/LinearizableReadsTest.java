@@ -1,0 +1,134 @@
+package io.granary.node.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.embedded.Cuts;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.standalone.StandalonePorts;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.exceptions.JedisConnectionException;
+import redis.clients.jedis.exceptions.JedisDataException;
+
+/** What clients read with {@code cluster-linearizable-reads} while the network is cut. */
+class LinearizableReadsTest {
+
+    private static final int REPLY_MS_MAX = 60_000;
+    /** A key in slot 0, which also has the standalone server. */
+    private static final String KEY = "{06S}";
+
+    private final Cuts cuts = new Cuts();
+    private EmbeddedCluster cluster;
+    private EmbeddedNode primary;
+    private EmbeddedNode replica;
+    private EmbeddedNode other;
+
+    @BeforeEach
+    void start() {
+        cluster = cuts.start("--cluster-write-quorum", "majority", "--cluster-linearizable-reads", "yes", "--cluster-node-timeout", "2000");
+        primary = cluster.node(0);
+        other = cluster.node(1);
+        replica = cluster.node(3);
+        await().until(() -> ask(primary, "INFO", "replication").contains("write_quorum_replicas:1"));
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    /** The reply as text, or the error. */
+    private static String ask(EmbeddedNode node, String command, String... arguments) {
+        try (Jedis client = new Jedis("127.0.0.1", node.port(), REPLY_MS_MAX)) {
+            Object reply = client.sendCommand(() -> command.getBytes(StandardCharsets.US_ASCII), arguments);
+            return reply instanceof byte[] text ? new String(text, StandardCharsets.UTF_8) : String.valueOf(reply);
+        } catch (JedisDataException error) {
+            return String.valueOf(error.getMessage());
+        }
+    }
+
+    private static CompletableFuture<String> askLater(EmbeddedNode node, String command, String... arguments) {
+        return CompletableFuture.supplyAsync(() -> ask(node, command, arguments));
+    }
+
+    @Simulated
+    void aReplacedPrimaryShowsNoOldValue() {
+        assertThat(ask(primary, "SET", KEY, "old")).isEqualTo("OK");
+        // otherwise the node would refuse reads only because it finds the cluster down
+        assertThat(ask(primary, "CONFIG", "SET", "cluster-allow-reads-when-down", "yes")).isEqualTo("OK");
+
+        cuts.isolate(primary);
+        await().until(() -> ask(replica, "SET", KEY, "new").equals("OK"));
+
+        assertThat(ask(primary, "GET", KEY)).startsWith("CLUSTERDOWN");
+        assertThat(ask(primary, "KEYS", "*")).startsWith("CLUSTERDOWN");
+        assertThat(ask(replica, "GET", KEY)).isEqualTo("new");
+    }
+
+    @Simulated
+    void theStandalonePortShowsNoWriteThatTheReplicaLacks() {
+        int port = StandalonePorts.open(primary);
+        try (Jedis client = new Jedis("127.0.0.1", port, REPLY_MS_MAX)) {
+            client.set("k", "old");
+            cuts.cut(primary, replica);
+
+            assertThatThrownBy(() -> client.set("k", "new")).hasMessageStartingWith("UNCONFIRMED");
+            assertThatThrownBy(() -> client.get("k")).isInstanceOf(JedisConnectionException.class).hasMessageNotContaining("timed");
+        }
+    }
+
+    @Simulated
+    void noReplyShowsAWriteThatTheReplicaLacks() {
+        assertThat(ask(primary, "FT.CREATE", "index", "SCHEMA", "colour", "TAG")).isEqualTo("OK");
+        await().until(() -> ask(other, "FT.SEARCH", "index", "*", "LIMIT", "0", "0").equals("[0]"));
+        cuts.cut(primary, replica);
+
+        CompletableFuture<String> write = askLater(primary, "HSET", KEY, "colour", "red");
+        await().until(() -> ask(primary, "CLUSTER", "COUNTKEYSINSLOT", "0").equals("1"));
+        List<CompletableFuture<String>> searches = List.of(primary, other).stream()
+                .map(node -> askLater(node, "FT.SEARCH", "index", "@colour:{red}", "LIMIT", "0", "0")).toList();
+
+        assertThat(write.join()).startsWith("UNCONFIRMED");
+        assertThat(ask(primary, "HGET", KEY, "colour")).startsWith("TRYAGAIN");
+        assertThat(searches).noneMatch(CompletableFuture::isDone);
+
+        cuts.heal();
+        assertThat(searches).allSatisfy(search -> assertThat(search.join()).isEqualTo("[1]"));
+        await().until(() -> ask(primary, "HGET", KEY, "colour").equals("red"));
+    }
+
+    @Simulated
+    void aRedirectDoesNotShowADeletionThatTheReplicaLacks() {
+        String key = "b";
+        String slot = ask(primary, "CLUSTER", "KEYSLOT", key);
+        assertThat(ask(primary, "SET", key, "1")).isEqualTo("OK");
+        assertThat(ask(primary, "CLUSTER", "SETSLOT", slot, "MIGRATING", other.id().hex())).isEqualTo("OK");
+        cuts.cut(primary, replica);
+
+        assertThat(ask(primary, "DEL", key)).startsWith("UNCONFIRMED");
+        assertThat(ask(primary, "GET", key)).startsWith("TRYAGAIN");
+
+        cuts.heal();
+        await().until(() -> ask(primary, "GET", key).startsWith("ASK"));
+        assertThat(ask(primary, "CLUSTER", "SETSLOT", slot, "STABLE")).isEqualTo("OK");
+    }
+
+    @Simulated
+    void theDirectiveNeedsAQuorum() {
+        String needs = "cluster-linearizable-reads yes needs cluster mode with cluster-write-quorum majority or zones";
+
+        assertThat(ask(primary, "CONFIG", "SET", "cluster-write-quorum", "no")).endsWith(needs);
+        assertThat(ask(primary, "CONFIG", "SET", "cluster-write-quorum", "no", "cluster-linearizable-reads", "no")).isEqualTo("OK");
+        assertThat(ask(primary, "CONFIG", "SET", "cluster-linearizable-reads", "yes")).endsWith(needs);
+        assertThat(ask(primary, "CONFIG", "SET", "cluster-linearizable-reads", "yes", "cluster-write-quorum", "majority")).isEqualTo("OK");
+        assertThatThrownBy(() -> EmbeddedCluster.start(1, "--cluster-linearizable-reads", "yes")).hasStackTraceContaining(needs);
+    }
+}
