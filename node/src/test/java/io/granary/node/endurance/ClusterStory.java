@@ -155,6 +155,9 @@ final class ClusterStory {
 
     private void rest() {
         Pause.ms(ThreadLocalRandom.current().nextInt(restMsMax + 1) + 1);
+        if (Simulation.isRunning()) {
+            Moments.restWhileQuiet();
+        }
     }
 
     /** Lets one client work until the end of the steps. It connects again when its connection has ended. */

@@ -23,7 +23,8 @@ record Conditions(Course course, int replicasEach, List<String> directives, int 
             List.of("--aof-use-rdb-preamble", "yes", "no"),
             List.of("--auto-aof-rewrite-min-size", "8kb", "64mb"),
             List.of("--cluster-require-full-coverage", "yes", "no"));
-    private static final List<Integer> REPLICAS = List.of(0, 1, 1, 1, 2);
+    /** A replica hides what the disk of its primary has lost. */
+    private static final List<Integer> REPLICAS = List.of(0, 0, 1, 1, 1, 2);
     private static final List<Integer> RESTS_MS = List.of(3, 10, 30);
     private static final int PLAYS_PER_OPENING = 4;
 

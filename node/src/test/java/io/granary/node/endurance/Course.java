@@ -40,7 +40,7 @@ public enum Course {
     Set<Step.Kind> simulatedSteps() {
         Set<Step.Kind> all = EnumSet.copyOf(steps);
         if (this != PLANNED) {
-            all.addAll(EnumSet.of(Step.Kind.RESET, Step.Kind.SLOW_LINK));
+            all.addAll(EnumSet.of(Step.Kind.RESET, Step.Kind.SLOW_LINK, Step.Kind.SLOW_THREADS, Step.Kind.NO_NEW_CONNECTIONS));
         }
         if (steps.contains(Step.Kind.POWER_LOSS)) {
             all.add(Step.Kind.BLACKOUT);

@@ -12,14 +12,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntFunction;
 
 /** A simulated host for each node. */
 final class SimulatedMachines implements Machines {
-
-    private static final long EVENTS_MS_MAX = 2000;
 
     private final Map<Integer, Host> hosts = new TreeMap<>();
 
@@ -84,10 +82,18 @@ final class SimulatedMachines implements Machines {
         hosts.get(port).delayMs(0);
     }
 
-    /** Waits until the nodes have logged some further lines. Returns the node of the last one; nothing if that takes too long. */
-    OptionalInt awaitEvents(int count) {
-        Host last = Simulation.awaitLines(count, EVENTS_MS_MAX);
-        return hosts.entrySet().stream().filter(each -> each.getValue() == last).mapToInt(Map.Entry::getKey).findFirst();
+    /** Lets half of the threads of a node run slowly, for a while. */
+    void slowThreadsFor(int port, int ms) {
+        hosts.get(port).slowThreads(ThreadLocalRandom.current().nextLong());
+        Pause.ms(ms);
+        hosts.get(port).slowThreads(0);
+    }
+
+    /** Lets a node make no new connections with the others, for a while. */
+    void dropHandshakesFor(int port, int ms) {
+        hosts.get(port).dropHandshakes(true);
+        Pause.ms(ms);
+        hosts.get(port).dropHandshakes(false);
     }
 
     @Override

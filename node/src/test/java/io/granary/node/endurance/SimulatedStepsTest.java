@@ -50,4 +50,10 @@ class SimulatedStepsTest {
     void aClusterThatTakesOverFromAServerLosesNoWrite(@TempDir Path folder) throws IOException {
         Plays.simulateCluster(folder, Course.WITH_FILES, _ -> Features.takingOver());
     }
+
+    @Simulated
+    @Tag("system")
+    void aClusterKeepsTheKeysOfAnUndo(@TempDir Path folder) throws IOException {
+        Plays.simulateCluster(folder, Course.WITH_FILES, _ -> Features.undoing());
+    }
 }

@@ -26,7 +26,8 @@ final class Situations {
         Simulation.count("a kill during a rewrite", log.during("file rewriting started", "Background AOF rewrite", KILL, true));
         Simulation.count("a kill during a full sync",
                 log.during("Full resync from master", "Finished with success|MASTER \\d", KILL, true));
-        Simulation.count("a kill of a candidate", log.during("Starting a failover election", ELECTION + "|Reconfiguring", KILL, true));
+        Simulation.count("a kill of a candidate",
+                log.during("Starting a failover election", ELECTION + "|Reconfiguring|Clear FAIL state|unable to failover", KILL, true));
         Simulation.count("a partial sync after two failovers", log.inOrder(ELECTION, ELECTION, "Successful partial resynchronization"));
         Simulation.count("a backlog that is too short", log.inOrder("Unable to partial resync"));
         Simulation.count("a torn append-only file", log.inOrder("short read while loading"));

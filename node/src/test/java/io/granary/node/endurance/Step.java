@@ -12,18 +12,22 @@ import java.util.random.RandomGenerator;
  * @param node which node of a cluster it concerns, as any number
  * @param silence how the node falls silent, if the step is a silence
  * @param pauseMs how long after the beginning of this step the next one begins
- * @param events 0, or in a simulation the number of log lines for which the step waits. It then concerns the node of the last line. So it
- *     hits a node in the middle of a change, in a moment that chance alone would hardly find
+ * @param slot {@link #ANY_SLOT}, or in a simulation one of the slots that clients use, as any number. The node is then one of its shard
+ * @param waits whether the step waits for one of the rare {@link Moments} of a simulation
  */
-record Step(Kind kind, int node, Silence silence, int pauseMs, int events) {
+record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, boolean waits) {
+
+    static final int ANY_SLOT = -1;
 
     private static final int PAUSE_MS_MAX = 200;
     /** The step after a long silence comes at most so long after the node timeout: before, during or after the election. */
     private static final int ELECTION_MS_MAX = 1500;
     private static final int NODES = 100;
-    /** About as many lines as a slot move or a failover logs. */
-    private static final int EVENTS_MAX = 24;
-    private static final int STEPS_PER_WAITING_STEP = 3;
+    /** Factors for the pauses. If steps come fast, they meet each other. If they come slowly, each one gets further. */
+    private static final List<Integer> STRETCHES = List.of(1, 3, 8);
+    private static final double SHARE_WITH_ANY_SLOT = 0.25;
+    private static final double WAITING_SHARE_OF_SUDDEN = 0.75;
+    private static final double WAITING_SHARE_OF_OTHERS = 0.2;
     private static final double SHARE_OF_KINDS = 0.6;
 
     /** What happens, and how often compared with the others. */
@@ -35,12 +39,15 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int events) {
         SHORT_SILENCE(4),
         /** A primary is silent until a replica has replaced it, and a little longer. */
         LONG_SILENCE(1),
-        RESET(2), SLOW_LINK(2),
+        RESET(2), SLOW_LINK(2), SLOW_THREADS(2), NO_NEW_CONNECTIONS(2),
         /** All nodes lose their power at once. */
         BLACKOUT(1);
 
         /** The steps of a node that is alone. */
         static final Set<Kind> OF_ONE_NODE = EnumSet.range(TURN_OFF, SHUTDOWN);
+
+        /** The faults whose effect depends most on their moment. */
+        private static final Set<Kind> SUDDEN = EnumSet.of(KILL, POWER_LOSS, BLACKOUT, SHORT_SILENCE, RESET);
 
         private final int weight;
 
@@ -62,24 +69,33 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int events) {
             Kind kind = choices.get(random.nextInt(choices.size()));
             int pauseMs = kind == Kind.LONG_SILENCE ? TrialCluster.NODE_TIMEOUT_MS + random.nextInt(ELECTION_MS_MAX)
                     : random.nextBoolean() ? random.nextInt(4) : random.nextInt(PAUSE_MS_MAX + 1);
-            steps.add(new Step(kind, random.nextInt(NODES), Silence.values()[random.nextInt(Silence.values().length)], pauseMs, 0));
+            int node = random.nextInt(NODES);
+            steps.add(new Step(kind, node, Silence.values()[random.nextInt(Silence.values().length)], pauseMs, ANY_SLOT, false));
         }
         return steps;
     }
 
-    /** A random sequence for a simulated cluster. It has only some of the kinds, so that these meet each other more often. */
+    /**
+     * A random sequence for a simulated cluster. It has only some of the kinds, so that these meet each other more often. For the same
+     * reason, every second sequence has only one slot.
+     */
     static List<Step> simulatedSequence(RandomGenerator random, Set<Kind> kinds, int length) {
         Set<Kind> some = EnumSet.noneOf(Kind.class);
         while (some.size() < 2) {
             kinds.stream().filter(_ -> random.nextDouble() < SHARE_OF_KINDS).forEach(some::add);
         }
-        return sequence(random, some, length).stream().map(step -> random.nextInt(STEPS_PER_WAITING_STEP) > 0 ? step
-                : new Step(step.kind, step.node, step.silence, step.pauseMs, random.nextInt(EVENTS_MAX) + 1)).toList();
+        int stretch = STRETCHES.get(random.nextInt(STRETCHES.size()));
+        int slots = random.nextBoolean() ? 1 : NODES;
+        int firstSlot = random.nextInt(NODES);
+        return sequence(random, some, length).stream().map(step -> new Step(step.kind, step.node, step.silence,
+                step.kind == Kind.LONG_SILENCE ? step.pauseMs : stretch * step.pauseMs,
+                random.nextDouble() < SHARE_WITH_ANY_SLOT ? ANY_SLOT : firstSlot + random.nextInt(slots),
+                random.nextDouble() < (Kind.SUDDEN.contains(step.kind) ? WAITING_SHARE_OF_SUDDEN : WAITING_SHARE_OF_OTHERS))).toList();
     }
 
     @Override
     public String toString() {
         return kind + (kind == Kind.SHORT_SILENCE || kind == Kind.LONG_SILENCE ? " " + silence : "") + " " + node
-                + (events > 0 ? " after " + events + " lines" : "");
+                + (slot == ANY_SLOT ? "" : " of shard " + slot) + (waits ? " in a rare moment" : "");
     }
 }

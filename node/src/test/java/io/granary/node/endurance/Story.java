@@ -146,7 +146,7 @@ final class Story {
                     disk.failNextSync();
                 }
                 case KILL, POWER_LOSS, SHUTDOWN, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, SHORT_SILENCE, LONG_SILENCE, RESET,
-                        SLOW_LINK, BLACKOUT ->
+                        SLOW_LINK, SLOW_THREADS, NO_NEW_CONNECTIONS, BLACKOUT ->
                     throw new IllegalArgumentException(kind + " is no change");
             }
         } catch (IOException | UncheckedIOException _) {

@@ -16,9 +16,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,6 +52,9 @@ final class TrialCluster implements AutoCloseable {
     private static final long LONG_SILENCE_SECONDS_MAX = 6;
     private static final int SLOW_SYNC_MS = 20;
     private static final int DOWN_MS_MAX = 300;
+    private static final int RESTART_MS = 200;
+    /** Each check whether the cluster is whole makes many connections. */
+    private static final int WHOLE_POLL_MS = 200;
     private static final int SLOW_LINK_MS_MAX = 300;
     private static final int FAULTS_PER_LONG_FAULT = 8;
     private static final int MOVED_SLOTS = 100;
@@ -61,6 +66,9 @@ final class TrialCluster implements AutoCloseable {
     private final Set<Integer> usedSlots = ConcurrentHashMap.newKeySet();
     private final EmbeddedCluster cluster;
     private final Course course;
+    private final Shards shards;
+    /** Null in real time. */
+    private final Moments moments;
     /** Null if the course has none. */
     private final ReleasedNode released;
     /** Held during a long silence, and while a node is down if only the memory of the other one has all writes. */
@@ -77,6 +85,8 @@ final class TrialCluster implements AutoCloseable {
         all.addAll(directives);
         cluster = machines.start(ClusterPlan.of(SHARDS, conditions.replicasEach(), all.toArray(String[]::new)),
                 port -> disks.computeIfAbsent(port, _ -> new TrialDisk()));
+        shards = new Shards(cluster);
+        moments = Simulation.isRunning() ? new Moments(shards) : null;
         try {
             released = course == Course.WITH_LAST_RELEASE ? ReleasedNode.in(cluster.directory(), all) : null;
         } catch (RuntimeException | AssertionError missing) {
@@ -119,8 +129,7 @@ final class TrialCluster implements AutoCloseable {
     /** Takes a step. Returns when it is done, with a message if the node could not go on. */
     String take(Step step) {
         List<Integer> ports = ports();
-        int chosen = ports.get(step.node() % ports.size());
-        int port = step.events() == 0 ? chosen : simulated().awaitEvents(step.events()).orElse(chosen);
+        int port = Simulation.isRunning() ? aim(step) : ports.get(step.node() % ports.size());
         if (over) {
             return null;
         }
@@ -133,6 +142,8 @@ final class TrialCluster implements AutoCloseable {
             case RESET -> simulated().reset(port);
             case SLOW_LINK ->
                 simulated().slowFor(port, faultMs(SHORT_SILENCE_MS_MAX), ThreadLocalRandom.current().nextInt(SLOW_LINK_MS_MAX));
+            case SLOW_THREADS -> simulated().slowThreadsFor(port, ThreadLocalRandom.current().nextInt(NODE_TIMEOUT_MS));
+            case NO_NEW_CONNECTIONS -> simulated().dropHandshakesFor(port, ThreadLocalRandom.current().nextInt(2 * NODE_TIMEOUT_MS));
             case TURN_OFF -> ask(port, "CONFIG", "SET", "appendonly", "no");
             case TURN_ON -> ask(port, "CONFIG", "SET", "appendonly", "yes");
             case SHORT_SILENCE -> silence(port, step.silence(), () -> Pause.ms(ThreadLocalRandom.current().nextInt(SHORT_SILENCE_MS_MAX)));
@@ -140,14 +151,29 @@ final class TrialCluster implements AutoCloseable {
             case REWRITE -> ask(port, "BGREWRITEAOF");
             case BGSAVE -> ask(port, "BGSAVE");
             case FAILOVER -> ask(port, "CLUSTER", "FAILOVER");
-            case MOVE_SLOTS -> move(port, false);
-            case MOVE_SLOTS_THERE_AND_BACK -> move(port, true);
+            case MOVE_SLOTS -> move(port, usedSlot(step), false);
+            case MOVE_SLOTS_THERE_AND_BACK -> move(port, usedSlot(step), true);
             default -> {
                 return released != null && port == released.port() ? endReleased()
                         : disturb(cluster.node(ports.indexOf(port)), step.kind());
             }
         }
         return null;
+    }
+
+    /** Waits for the moment of a simulated step, and returns its node. Within a shard, the step takes a node that has the role for it. */
+    private int aim(Step step) {
+        int port = (step.waits() ? moments.awaitRare() : OptionalInt.empty()).orElseGet(() -> {
+            List<Integer> shard = step.slot() == Step.ANY_SLOT ? List.of() : shards.ofSlot(usedSlot(step));
+            List<Integer> choices = shard.isEmpty() ? ports() : shard;
+            return choices.get(step.node() % choices.size());
+        });
+        List<Integer> shard = shards.ofNode(port);
+        return shard.isEmpty() ? port : switch (step.kind()) {
+            case MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK -> shard.getFirst();
+            case FAILOVER -> port == shard.getFirst() ? shard.getLast() : port;
+            default -> port;
+        };
     }
 
     private SimulatedMachines simulated() {
@@ -191,11 +217,11 @@ final class TrialCluster implements AutoCloseable {
     /** Waits until the condition holds. Returns false if that takes too long, or if no further step should be taken. */
     private boolean await(long seconds, BooleanSupplier condition) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-        while (!condition.getAsBoolean()) {
+        for (int attempt = 0; !condition.getAsBoolean(); attempt++) {
             if (over || System.nanoTime() - deadline > 0) {
                 return false;
             }
-            Pause.ms(10);
+            Pause.afterAttempt(attempt);
         }
         return true;
     }
@@ -246,7 +272,7 @@ final class TrialCluster implements AutoCloseable {
                 if (!failure.getMessage().contains(TrialDisk.FULL) || System.nanoTime() - deadline > 0) {
                     throw failure;
                 }
-                Pause.ms(10);
+                Pause.ms(RESTART_MS);
             }
         }
     }
@@ -254,7 +280,7 @@ final class TrialCluster implements AutoCloseable {
     /** One of the slots that clients use. */
     int usedSlot(Step step) {
         List<Integer> slots = usedSlots.stream().sorted().toList();
-        return slots.isEmpty() ? 0 : slots.get(step.node() % slots.size());
+        return slots.isEmpty() ? 0 : slots.get((step.slot() == Step.ANY_SLOT ? step.node() : step.slot()) % slots.size());
     }
 
     /**
@@ -356,8 +382,8 @@ final class TrialCluster implements AutoCloseable {
      * Asks the node to move slots that clients use to another primary, and that primary to move them back. A node refuses this if it is
      * not their primary.
      */
-    private void move(int port, boolean andBack) {
-        List<Integer> slots = List.copyOf(usedSlots);
+    private void move(int port, int preferredSlot, boolean andBack) {
+        List<Integer> slots = usedSlots.stream().sorted(Comparator.comparing(slot -> slot != preferredSlot)).toList();
         String nodes = ask(port, "CLUSTER", "NODES");
         List<String> others = nodes.lines().filter(line -> line.contains("master") && !line.contains("myself")).toList();
         if (slots.isEmpty() || others.isEmpty()) {
@@ -407,7 +433,7 @@ final class TrialCluster implements AutoCloseable {
             if (System.nanoTime() - deadline > 0) {
                 return "not all nodes serve" + views();
             }
-            Pause.ms(10);
+            Pause.ms(WHOLE_POLL_MS);
         }
         return null;
     }

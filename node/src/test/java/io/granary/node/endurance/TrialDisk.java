@@ -24,7 +24,7 @@ import java.util.random.RandomGenerator;
  * The disk of one node. It can be full or slow. When the process is killed, nothing more reaches the files. When the machine
  * loses its power, the files also lose what no sync has made durable: the ends of files, and the latest names of files.
  */
-final class TrialDisk implements Disk {
+public final class TrialDisk implements Disk {
 
     /** What the operating system says when a disk is full. */
     static final String FULL = "No space left on device";
@@ -103,7 +103,7 @@ final class TrialDisk implements Disk {
     }
 
     /** The process ends: later changes fail. */
-    void cut() {
+    public void cut() {
         off(true);
     }
 

@@ -24,6 +24,8 @@ public final class Host {
     /** The hosts that get no packets from this one. */
     private final List<Host> cutOff = new ArrayList<>();
     private long delayNanos;
+    private long slowThreads;
+    private boolean dropsHandshakes;
     private boolean paused;
     private boolean ending;
     private boolean powered = true;
@@ -108,6 +110,15 @@ public final class Host {
         scheduler.resumed();
     }
 
+    /** Some threads lose the processor again and again from now on, as on a busy machine. Each bit stands for a 64th of the threads. */
+    public void slowThreads(long bits) {
+        slowThreads = bits;
+    }
+
+    boolean isSlow(long threadNumber) {
+        return (slowThreads >>> threadNumber & 1) != 0 && !ending;
+    }
+
     boolean isPaused() {
         return paused;
     }
@@ -155,6 +166,15 @@ public final class Host {
                 socket.resetIfWith(other);
             }
         }
+    }
+
+    /** Whether new connections with other nodes have to wait from now on, as after a firewall has filled its table. Open ones go on. */
+    public void dropHandshakes(boolean on) {
+        dropsHandshakes = on;
+    }
+
+    boolean dropsHandshakes() {
+        return dropsHandshakes;
     }
 
     boolean reaches(Host other) {

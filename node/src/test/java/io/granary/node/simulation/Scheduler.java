@@ -25,6 +25,7 @@ final class Scheduler {
     private static final List<Integer> STEPS_PER_STALL = List.of(30, 300, 3000);
     private static final int STALLS_PER_LONG_STALL = 300;
     private static final long LONG_STALL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long SLOW_STEP_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(4);
     private static final long PLAY_NANOS_MAX = TimeUnit.MINUTES.toNanos(20);
     private static final long TURNS_MAX = 30_000_000;
     private static final int TIMERS_BEFORE_PURGE = 1024;
@@ -229,6 +230,8 @@ final class Scheduler {
         nowNanos += STEP_NANOS;
         if (random.nextInt(stepsPerStall) == 0) {
             stall(random.nextInt(STALLS_PER_LONG_STALL) == 0 ? random.nextLong(LONG_STALL_NANOS_MAX) : TURN_NANOS << random.nextInt(10));
+        } else if (running.host.isSlow(running.number)) {
+            stall(random.nextLong(SLOW_STEP_NANOS_MAX));
         } else if (++steps > STEPS_PER_TURN_MAX) {
             stall(0);
         }

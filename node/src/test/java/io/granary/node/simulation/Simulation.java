@@ -2,6 +2,7 @@ package io.granary.node.simulation;
 
 import io.granary.node.simulation.hooks.Hooks;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -25,6 +26,8 @@ public final class Simulation {
     private final Scheduler scheduler;
     private final Network network;
     private final List<Line> lines = new ArrayList<>();
+    /** The log without the printed lines, which must not change the play. */
+    private final List<Line> notes = new ArrayList<>();
     private final Signal newLine = new Signal();
     private final Map<String, Integer> situations = new TreeMap<>();
     private List<String> steps = List.of();
@@ -136,13 +139,14 @@ public final class Simulation {
     public static void note(String text) {
         if (isRunning() && !current.scheduler.host().isEnding()) {
             current.lines.add(new Line(current.scheduler.nowNanos(), current.scheduler.host(), text.stripTrailing()));
+            current.notes.add(current.lines.getLast());
             current.newLine.fire();
         }
     }
 
-    /** The log of the play so far. */
+    /** The log of the play, without printed lines. The list grows with the log. */
     public static List<Line> lines() {
-        return List.copyOf(current().lines);
+        return Collections.unmodifiableList(current().notes);
     }
 
     /** Waits until a node has logged some further lines. Returns the host of the last one; null after the timeout. */
@@ -153,6 +157,12 @@ public final class Simulation {
         play.newLine.await(() -> found.addAll(play.lines.subList(first, play.lines.size()).stream().map(Line::host)
                 .filter(host -> host != outside()).skip(count - 1L).limit(1).toList()), timeoutMs);
         return found.isEmpty() ? null : found.getFirst();
+    }
+
+    /** Waits until {@link #lines} has a line with this index. Returns false after the timeout. */
+    public static boolean awaitLine(int index, long timeoutMs) {
+        Simulation play = current();
+        return play.newLine.await(() -> play.notes.size() > index, Math.max(1, timeoutMs));
     }
 
     /** Says whether the play has reached a rare situation. A long run fails if none of its plays has. */

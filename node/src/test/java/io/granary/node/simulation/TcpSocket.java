@@ -173,14 +173,19 @@ final class TcpSocket extends Endpoint {
     private void deliver() {
         while (!outgoing.isEmpty()) {
             long leftNanos = outgoing.element().dueNanos - network.scheduler().nowNanos();
-            // the handshake needs both directions
-            boolean passes = host.reaches(remoteHost) && (peer != null || remoteHost.reaches(host));
+            boolean passes = host.reaches(remoteHost) && (peer != null || mayShakeHands());
             if (leftNanos > 0 || !passes) {
                 network.scheduler().after(leftNanos > 0 ? leftNanos : network.retransmissionNanos(), this::deliver);
                 return;
             }
             outgoing.remove().arrival.run();
         }
+    }
+
+    /** The handshake needs both directions. */
+    private boolean mayShakeHands() {
+        boolean betweenNodes = host != network.outside() && remoteHost != network.outside() && host != remoteHost;
+        return remoteHost.reaches(host) && !(betweenNodes && (host.dropsHandshakes() || remoteHost.dropsHandshakes()));
     }
 
     // ---- the end ----

@@ -19,8 +19,10 @@ final class AcknowledgedWrites implements Feature {
         return keys.stream().<Worker>map(key -> client -> write(client, key)).toList();
     }
 
+    /** Checks the old value, because the new one would hide its loss. */
     private static void write(ClusterClient client, Progress key) throws IOException {
-        assertThat(client.ask("SET", key.name(), Long.toString(key.next())).text()).isEqualTo("OK");
+        long old = number(client.ask("SET", key.name(), Long.toString(key.next()), "GET"));
+        assertThat(old).as("the old value of %s", key.name()).isBetween(key.confirmed(), key.sent() - 1);
         key.confirm();
     }
 

@@ -1,5 +1,6 @@
 package io.granary.node.endurance.feature;
 
+import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.transcript.Connection;
@@ -11,10 +12,13 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * A client of the cluster, as drivers are: it follows MOVED, and sends a request again if the reply says that the request has not run.
@@ -29,7 +33,7 @@ public final class ClusterClient implements AutoCloseable {
     /** The beginning of the error for a request that has run, but whose changes may be lost. */
     private static final String UNCONFIRMED = "UNCONFIRMED";
 
-    private static final int PAUSE_MS = 5;
+    private static final Pattern MOMENT = Pattern.compile("slot (\\d+): ");
 
     private final List<Integer> ports;
     private final Set<Integer> used;
@@ -97,12 +101,40 @@ public final class ClusterClient implements AutoCloseable {
 
     /** Says that other clients use the slot of this key. */
     public void useSlotOf(String key) {
-        use(Slot.of(key.getBytes(StandardCharsets.ISO_8859_1)));
+        use(slotOf(key));
+    }
+
+    static int slotOf(String key) {
+        return Slot.of(key.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /** Says that other clients use this slot. */
     void use(int slot) {
         used.add(slot);
+    }
+
+    /** The slots that the clients of all features have used so far. */
+    List<Integer> usedSlots() {
+        return List.copyOf(used);
+    }
+
+    /** The port of the node that has just answered a request for this key. */
+    int lastOwnerOf(String key) {
+        return owners.get(slotOf(key));
+    }
+
+    /**
+     * Notes a moment that no node logs: a change begins, or a reply has told its end. In a simulation, a waiting step may then hit the
+     * shard of the slot.
+     */
+    static void noteMoment(int slot, String text) {
+        Simulation.note("slot " + slot + ": " + text);
+    }
+
+    /** The slot in a line of {@link #noteMoment}; nothing for other lines. */
+    public static OptionalInt slotOfMoment(String line) {
+        Matcher moment = MOMENT.matcher(line);
+        return moment.lookingAt() ? OptionalInt.of(Integer.parseInt(moment.group(1))) : OptionalInt.empty();
     }
 
     /** Asks the primary of the key that is the second word. */
@@ -136,9 +168,10 @@ public final class ClusterClient implements AutoCloseable {
      * they must be one request or a transaction.
      */
     private List<Frame> askAll(int database, String key, List<List<byte[]>> requests) throws IOException {
-        int slot = Slot.of(key.getBytes(StandardCharsets.ISO_8859_1));
+        int slot = slotOf(key);
         use(slot);
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
+        int failures = 0;
         while (true) {
             int port = owners.computeIfAbsent(slot, _ -> ports.get(next++ % ports.size()));
             List<Frame> replies = send(new Place(port, database), requests);
@@ -150,7 +183,7 @@ public final class ClusterClient implements AutoCloseable {
                 owners.put(slot, movedTo(refusal));
             } else {
                 owners.remove(slot);
-                Pause.ms(PAUSE_MS);
+                Pause.afterAttempt(failures++);
             }
             if (over.getAsBoolean() || System.nanoTime() - end > 0) {
                 throw new IOException("no node serves " + key + ": " + refusal);

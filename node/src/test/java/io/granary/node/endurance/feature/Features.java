@@ -65,6 +65,11 @@ public final class Features {
         return List.of(new TakenOverServer());
     }
 
+    /** An operator flushes nodes, and undoes that. */
+    public static List<Feature> undoing() {
+        return List.of(new UndoneFlushes());
+    }
+
     /** Only the clients of histories, which then have the whole processor, with or without {@code cluster-linearizable-reads}. */
     public static List<Feature> histories(boolean linearizableReads) {
         return List.of(new Histories(linearizableReads));
@@ -75,12 +80,13 @@ public final class Features {
         return some(seed, _ -> true);
     }
 
-    /** A few features for a simulation, or the features that {@code -Dgranary.features} names. */
+    /** A few features for a simulation, or the features that {@code -Dgranary.features} names, and always {@link RestingKeys}. */
     public static List<Feature> few(RandomGenerator random) {
         List<Feature> all = new ArrayList<>(withoutRealThreads());
         Collections.shuffle(all, random);
         String named = System.getProperty("granary.features");
-        return named == null ? all.subList(0, random.nextInt(FEW_MAX) + 1) : named(all, named);
+        List<Feature> chosen = named == null ? all.subList(0, random.nextInt(FEW_MAX) + 1) : named(all, named);
+        return Stream.concat(chosen.stream(), Stream.of(new RestingKeys())).toList();
     }
 
     /** As {@link #some(long)}, but only features that work during upgrades. */

@@ -6,11 +6,14 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ThreadLocalRandom;
 
 /** A key that has left with MIGRATE does not come back. If MIGRATE fails, the key is in the cluster, at the other server, or in both. */
 final class MigratedKeys implements Feature {
 
     private static final String TAG = "{migrated}";
+    /** The next write would bring the deletion into the append-only file. */
+    private static final int REST_MS_MAX = 200;
 
     private final Progress written = new Progress("the keys for MIGRATE");
     private final Set<Long> gone = new TreeSet<>();
@@ -32,6 +35,8 @@ final class MigratedKeys implements Feature {
         written.confirmEach();
         if (client.askFor(TAG, "MIGRATE", "127.0.0.1", Integer.toString(target.port()), TAG + number, "0", "5000").text().equals("OK")) {
             gone.add(number);
+            ClusterClient.noteMoment(ClusterClient.slotOf(TAG), "a key has left");
+            Pause.ms(ThreadLocalRandom.current().nextInt(REST_MS_MAX));
         }
     }
 

@@ -7,6 +7,7 @@ import io.granary.resp.Frame;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,6 +22,8 @@ final class SharedState implements Feature {
     private static final String SETTING = "slowlog-max-len";
     /** The clocks of the nodes decide which of two changes is the later one, and they differ by less than this. */
     private static final int BETWEEN_CHANGES_MS = 50;
+    /** Each change makes all nodes write files, so changes come in short bursts with long rests. */
+    private static final int REST_MS_MAX = 3000;
 
     private final Progress user = new Progress("the number in the rules of a user");
     private final Progress function = new Progress("the number that a function returns");
@@ -36,7 +39,7 @@ final class SharedState implements Feature {
     public void begin(ClusterClient client) {
         List<Progress> kinds = List.of(user, function, setting);
         for (int i = 0; i < kinds.size(); i++) {
-            Worker worker = workers().get(i);
+            Worker worker = changers().get(i);
             Progress progress = kinds.get(i);
             await().atMost(PATIENCE).ignoreExceptionsInstanceOf(IOException.class).until(() -> {
                 worker.work(client);
@@ -47,6 +50,13 @@ final class SharedState implements Feature {
 
     @Override
     public List<Worker> workers() {
+        return changers().stream().<Worker>map(changer -> client -> {
+            changer.work(client);
+            Pause.ms(ThreadLocalRandom.current().nextBoolean() ? 0 : ThreadLocalRandom.current().nextInt(REST_MS_MAX));
+        }).toList();
+    }
+
+    private List<Worker> changers() {
         return List.of(
                 client -> change(client, user, "ACL", "SETUSER", "worker", "on", "resetkeys", "~number-"),
                 this::load,

@@ -3,6 +3,7 @@ package io.granary.node.endurance.feature;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -15,30 +16,37 @@ import java.util.concurrent.TimeUnit;
  */
 final class TakenOverServer implements Feature {
 
+    private static final String ENDED = "\"phase\":\"ended\"";
+    /** The owner of this slot leads the take-over. */
+    private static final int LEADING_SLOT = 0;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    /** The operator begins at most so long after the first copy. */
+    /** The operator waits at most so long before each attempt. */
     private static final int TAKE_OVER_MS_MAX = 2500;
 
     private final Progress atServer = new Progress("{old}");
-    private final Progress atCluster = new Progress("{new}");
+    private final Progress atCluster = new Progress("new:");
     private OtherServer server;
-    private long takeOverNanos;
+    private long attemptNanos;
 
     @Override
     public void begin(ClusterClient client) throws IOException {
         server = OtherServer.start();
-        // the owner of the first slot leads the take-over
-        client.use(0);
+        client.use(LEADING_SLOT);
         client.useSlotOf(atServer.name());
         assertThat(client.askNode(client.anyPort(), "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(server.port())).text())
                 .isEqualTo("OK");
-        takeOverNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextInt(TAKE_OVER_MS_MAX));
+        planAttempt();
+    }
+
+    private void planAttempt() {
+        attemptNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextInt(TAKE_OVER_MS_MAX));
     }
 
     @Override
     public List<Worker> workers() {
         return List.of(client -> write(client, server.port(), atServer), client -> write(client, client.anyPort(), atCluster), client -> {
-            if (System.nanoTime() - takeOverNanos > 0) {
+            if (System.nanoTime() - attemptNanos > 0) {
+                planAttempt();
                 takeOver(client);
             }
         });
@@ -52,16 +60,33 @@ final class TakenOverServer implements Feature {
 
     /** Asks for the take-over unless it has ended. Returns the status before that. */
     private static String takeOver(ClusterClient client) throws IOException {
-        String status = client.askNode(client.anyPort(), "CLUSTER", "FOLLOW", "STATUS").text();
-        return status.contains("\"phase\":\"ended\"") ? status : status + client.askNode(client.anyPort(), "CLUSTER", "FOLLOW", "TAKEOVER");
+        String status = status(client);
+        if (status.contains(ENDED)) {
+            return status;
+        }
+        ClusterClient.noteMoment(LEADING_SLOT, "a take-over begins");
+        return status + client.askNode(client.anyPort(), "CLUSTER", "FOLLOW", "TAKEOVER");
+    }
+
+    private static String status(ClusterClient client) throws IOException {
+        return client.askNode(client.anyPort(), "CLUSTER", "FOLLOW", "STATUS").text();
+    }
+
+    /** Uses a new connection, because a take-over ends the old ones. */
+    private boolean serverAcceptsWrites() throws IOException {
+        try (Connection client = Connection.to(server.port())) {
+            return !client.ask("SET", atServer.name(), "value").isError();
+        }
     }
 
     @Override
     public void check(ClusterClient client) throws IOException {
+        await("one side accepts writes without the help of an operator").atMost(TIMEOUT).ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> status(client).contains(ENDED) || serverAcceptsWrites());
         await().atMost(TIMEOUT).ignoreExceptionsInstanceOf(IOException.class)
-                .untilAsserted(() -> assertThat(takeOver(client)).contains("\"phase\":\"ended\""));
+                .untilAsserted(() -> assertThat(takeOver(client)).contains(ENDED));
         assertThat(client.ask("SET", atCluster.name(), "value").text()).as("a write to the cluster").isEqualTo("OK");
-        assertThat(client.askNode(server.port(), "SET", atServer.name(), "value").text()).as("a write to the server").isNotEqualTo("OK");
+        assertThat(serverAcceptsWrites()).as("the server accepts writes").isFalse();
         for (Progress keys : List.of(atServer, atCluster)) {
             for (long number : keys.each()) {
                 assertThat(client.ask("EXISTS", keys.name() + number).text()).as("key %s%d exists", keys.name(), number).isEqualTo("1");

@@ -24,7 +24,8 @@ final class WordsAndVectors implements Feature {
     private static final int COLOURS = 3;
     private static final String NEVER_CHANGED = "none";
     /** What a node may answer while a shard has no node that serves it, or if the node of a cursor has gone. */
-    private static final List<String> UNAVAILABLE = List.of("CLUSTERDOWN", "LOADING", "MASTERDOWN", "UNCONFIRMED", "Cursor not found");
+    private static final List<String> UNAVAILABLE = List.of(
+            "CLUSTERDOWN", "LOADING", "MASTERDOWN", "UNCONFIRMED", "Cursor not found", "Timeout limit");
     private static final long PATIENCE_SECONDS = 30;
 
     @Override
@@ -59,7 +60,6 @@ final class WordsAndVectors implements Feature {
     private static boolean isUnavailable(Frame reply) {
         if (reply.isError()) {
             assertThat(UNAVAILABLE).as(reply.text()).anyMatch(reply.text()::startsWith);
-            Pause.ms(1);
         }
         return reply.isError();
     }
