@@ -332,7 +332,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
      * request has to wait or the client is gone.
      */
     private int runBatch(ClientSession session) {
-        if (batch.count() == 1 || !session.plain() || services.sources() != null) {
+        if (batch.count() == 1 || !session.plain()) {
             return runEach(session);
         }
         execution.kept().begin(session);

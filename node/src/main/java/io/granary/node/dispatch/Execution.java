@@ -272,6 +272,12 @@ final class Execution {
     private Outcome runLocked(Caller caller, Unit unit) {
         int slot = unit.slot();
         StripeLock lock = keyspace.lock(slot);
+        // A key of a source takes long, so its command shares no locks with those before and after it.
+        SourcedKeys sourced = sources != null && !caller.trusted() && sources.concern(unit.command(), unit.request(), caller.database())
+                ? sources : null;
+        if (sourced != null) {
+            kept.release();
+        }
         if (!kept.take(lock, unit)) {
             client(caller).suspension().await(lock);
             return Outcome.BUSY;
@@ -285,8 +291,8 @@ final class Execution {
                 return Outcome.ELSEWHERE;
             }
             Outcome allowed = condition.bars() ? barred(caller, unit, slot) : Outcome.RAN;
-            if (sources != null && allowed == Outcome.RAN && !caller.trusted()) {
-                allowed = prepare(sources, client(caller), unit);
+            if (sourced != null && allowed == Outcome.RAN) {
+                allowed = prepare(sourced, client(caller), unit);
             }
             if (allowed == Outcome.RAN) {
                 locked.run(unit, time.nowMs());
@@ -298,6 +304,9 @@ final class Execution {
             return allowed;
         } finally {
             kept.leave(lock, unit);
+            if (sourced != null) {
+                kept.release();
+            }
         }
     }
 
@@ -448,7 +457,7 @@ final class Execution {
             try {
                 if ((command.flagBits() & Admission.WHOLE_WRITE) == Admission.WHOLE_WRITE) {
                     sources.prepareAll(command, caller.database());
-                } else if (slot >= 0) {
+                } else if (slot >= 0 && sources.concern(command, request, caller.database())) {
                     sources.prepareInside(caller, command, request, keyspace.store(caller.database(), slot), time.nowMs());
                 }
             } catch (CommandException refusal) {

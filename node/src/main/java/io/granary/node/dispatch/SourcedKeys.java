@@ -11,6 +11,9 @@ import java.util.List;
 /** The keys that come from databases and web services, as the code that runs commands sees them. The lock of the slot is held. */
 public interface SourcedKeys {
 
+    /** Whether a command may have a key of a source or of its queue. Only such a command has to be prepared. This needs no lock. */
+    boolean concern(Command<?> command, Request request, int database);
+
     /**
      * Prepares a command of a client. Returns false if the client has to wait until a key is loaded: it is suspended then, and its
      * request is decoded again afterwards.

@@ -22,17 +22,20 @@ import io.granary.node.condition.MemoryGuard;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.PauseBarrier;
 import io.granary.node.config.Configuration;
+import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.Dispatcher;
 import io.granary.node.dispatch.Dispatchers;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.ObservedCalls;
 import io.granary.node.fault.Faults;
+import io.granary.node.features.source.KeySources;
 import io.granary.node.log.NodeLog;
 import io.granary.node.metrics.LatencyEvents;
 import io.granary.node.metrics.SlowLog;
 import io.granary.node.metrics.Statistics;
 import io.granary.node.process.Shutdown;
+import io.granary.node.process.StartFailure;
 import io.granary.node.routing.Endpoints;
 import io.granary.node.scripting.Scripting;
 import io.granary.node.system.Clock;
@@ -40,10 +43,12 @@ import io.granary.node.waiting.BlockedRequests;
 import io.granary.slots.Slot;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
+import io.granary.slots.command.Group;
 import io.granary.slots.keyspace.KeyHash;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
+import io.granary.sources.SourceDefinition;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -51,12 +56,14 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -65,6 +72,11 @@ import java.util.function.Supplier;
  * from the test.
  */
 final class LoopFixture implements AutoCloseable {
+
+    /** Sources do not open without this command. Only the queue of a source with hashes calls it. */
+    private static final Command<NodeCall> MEMORY = Command.<NodeCall>of("MEMORY", "subcommand", _ -> {
+        throw new UnsupportedOperationException("MEMORY");
+    }).doc("1.0.0", "O(1)", "Fails.").group(Group.SERVER);
 
     final Configuration configuration = Configuration.of();
     private final StandingClock clock = new StandingClock();
@@ -80,6 +92,7 @@ final class LoopFixture implements AutoCloseable {
     final Statistics statistics;
     /** Counts the allocated bytes exactly. */
     final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
+    private final KeySources sources;
     private final DispatchServices services;
     private final Dispatchers dispatchers;
     private final LoopBuffers buffers = new LoopBuffers(allocator);
@@ -99,14 +112,25 @@ final class LoopFixture implements AutoCloseable {
     /** Creates the fixture of a node that records its changes in a log. */
     LoopFixture(
             List<Command<NodeCall>> commands, Supplier<ClusterView> view, Function<Keyspace, ? extends UnitLog> unitLog) {
-        this(commands, view, unitLog, new Keyspace(NativeMemory.reserve(1 << 28, MemoryOptions.TEST), new KeyHash(1, 2),
-                view.get() != null ? 1 : 16, view.get() != null, 16));
+        this(commands, view, unitLog, keyspace(view));
+    }
+
+    /** Creates the fixture of a node that has a source, and records its changes in a log. */
+    LoopFixture(SourceDefinition source, Supplier<ClusterView> view, UnitLog unitLog) throws StartFailure {
+        this(List.of(MEMORY), view, _ -> unitLog, keyspace(view), List.of(source));
+        sources.beforeLoad();
     }
 
     /** Creates the fixture of a node with this keyspace. The fixture closes the keyspace. */
     LoopFixture(
             List<Command<NodeCall>> commands, Supplier<ClusterView> view, Function<Keyspace, ? extends UnitLog> unitLog,
             Keyspace keyspace) {
+        this(commands, view, unitLog, keyspace, List.of());
+    }
+
+    private LoopFixture(
+            List<Command<NodeCall>> commands, Supplier<ClusterView> view, Function<Keyspace, ? extends UnitLog> unitLog,
+            Keyspace keyspace, List<SourceDefinition> definitions) {
         this.keyspace = keyspace;
         UnitLog units = unitLog.apply(keyspace);
         Users users = new Users(this::table, () -> false, new AclLog(() -> 128));
@@ -127,10 +151,13 @@ final class LoopFixture implements AutoCloseable {
         MemoryGuard guard = new MemoryGuard(
                 keyspace, keyspace.memory().size() / 5 * 4, Clock.SYSTEM, new SplittableRandom(1), condition, units,
                 configuration);
+        Endpoints endpoints = new Endpoints(configuration);
+        sources = new KeySources(definitions, Path.of("drivers"), keyspace, new AtomicLong(), condition, view, endpoints, this::background,
+                Clock.SYSTEM, NodeLog.silent(), faults);
         services = new DispatchServices(
                 keyspace, table, new CallSettingsSource(guard, condition, configuration), clock, condition,
                 barrier, busyScripts, units, guard, registry.monitors(), new SlowLog(), new ObservedCalls(configuration),
-                new LatencyEvents(), view, faults, new Endpoints(configuration), null, null, configuration);
+                new LatencyEvents(), view, faults, endpoints, sources.any() ? sources : null, null, configuration);
         dispatchers = new Dispatchers(services, new BlockedRequests(), scripting.suspendable());
         lease = services.lease();
         gate = services.gate();
@@ -145,6 +172,15 @@ final class LoopFixture implements AutoCloseable {
         NodeView[] owners = new NodeView[Slot.COUNT];
         Arrays.fill(owners, me);
         return MadeUpView.of(me, List.of(me), owners, Map.of(), Map.of(), true, 1, 1);
+    }
+
+    private static Keyspace keyspace(Supplier<ClusterView> view) {
+        boolean clustered = view.get() != null;
+        return new Keyspace(NativeMemory.reserve(1 << 28, MemoryOptions.TEST), new KeyHash(1, 2), clustered ? 1 : 16, clustered, 16);
+    }
+
+    private BackgroundCommands background() {
+        return new BackgroundCommands(registry, services, allocator, new SplittableRandom(4));
     }
 
     private CommandTable<NodeCall> table() {
@@ -283,6 +319,7 @@ final class LoopFixture implements AutoCloseable {
     @Override
     public void close() {
         channels.forEach(EmbeddedChannel::finishAndReleaseAll);
+        sources.close();
         buffers.close();
         keyspace.close();
     }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.changes.Propagation;
+import io.granary.node.changes.UnitBatch;
+import io.granary.node.changes.UnitLog;
 import io.granary.node.client.LoopFixture.Peer;
 import io.granary.node.replication.LogReader;
 import io.granary.node.replication.ReplicationIds;
@@ -12,6 +14,8 @@ import io.granary.resp.Frame;
 import io.granary.resp.FrameDecoder;
 import io.granary.resp.ProtocolException;
 import io.granary.resp.RequestEncoder;
+import io.granary.slots.command.Effects;
+import io.granary.sources.SourceDefinition;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -111,6 +115,52 @@ class SharedLogTest {
             assertThat(requests(log)).extracting(List::getFirst).filteredOn(name -> !name.equals("SELECT")).isEqualTo(expected);
         } finally {
             history.close();
+        }
+    }
+
+    /** SET loads no key, so the source is never asked. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void onlyTheKeysOfASourceComeToTheLogAlone(boolean clustered) throws Exception {
+        ClusterView view = clustered ? LoopFixture.ownerOfAll() : null;
+        SourceDefinition source = SourceDefinition.of(List.of("users", "user:*", "http://127.0.0.1:1/{1}"), Map.of());
+        CountingLog log = new CountingLog(new ArrayList<>());
+        try (LoopFixture node = new LoopFixture(source, () -> view, log)) {
+            String replies = node.connect().send(encoded(
+                    "SET a 1", "SET b user:1", "SET use 1", "SET user:1 1", "SET user:2 1", "SET c 1", "SET d 1"));
+            assertThat(replies).isEqualTo("+OK\r\n".repeat(7));
+            assertThat(log.appended()).containsExactly(3, 1, 1, 2);
+        }
+    }
+
+    /** Notes how many units come together each time. */
+    private record CountingLog(List<Integer> appended) implements UnitLog {
+
+        @Override
+        public boolean active() {
+            return true;
+        }
+
+        @Override
+        public long append(Effects unit) {
+            appended.add(1);
+            return appended.size();
+        }
+
+        @Override
+        public boolean gather(Effects unit, UnitBatch batch) {
+            return batch.add(unit, 0, true);
+        }
+
+        @Override
+        public long append(UnitBatch batch) {
+            appended.add(batch.count());
+            return appended.size();
+        }
+
+        @Override
+        public void wake() {
+            // it has no readers
         }
     }
 

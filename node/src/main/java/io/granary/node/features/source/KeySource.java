@@ -6,6 +6,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.sources.Backend;
 import io.granary.sources.SourceDefinition;
 import io.granary.sources.SourceException;
+import java.lang.foreign.MemorySegment;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -20,7 +21,7 @@ final class KeySource {
     private final SourceDefinition definition;
     private final Backend backend;
     private final NodeLog log;
-    private final byte[] prefix;
+    private final MemorySegment prefix;
     private final RecentKeys missing;
     private final Breaker breaker = new Breaker();
     private final Semaphore permits;
@@ -40,7 +41,7 @@ final class KeySource {
         this.log = log;
         this.definition = definition;
         this.backend = backend;
-        this.prefix = definition.pattern().prefix();
+        this.prefix = MemorySegment.ofArray(definition.pattern().prefix());
         this.missing = new RecentKeys(definition.times().missing());
         this.permits = new Semaphore(definition.limits().loads());
     }
@@ -54,7 +55,7 @@ final class KeySource {
     }
 
     /** The bytes with which its keys begin. */
-    byte[] prefix() {
+    MemorySegment prefix() {
         return prefix;
     }
 

@@ -204,10 +204,21 @@ public final class KeySources implements NodeFeature, SourcedKeys {
     // ---- commands ----
 
     @Override
-    public boolean prepare(ClientSession session, Command<?> command, Request request, SlotStore store, long nowMs, boolean first) {
-        if (store.database() != 0) {
-            return true;
+    public boolean concern(Command<?> command, Request request, int database) {
+        if (database != 0 || command.movableKeys()) {
+            return database == 0;
         }
+        int last = command.lastKey() < 0 ? request.count() + command.lastKey() : command.lastKey();
+        for (int key = command.firstKey(); key > 0 && key <= last && key < request.count(); key += command.keyStep()) {
+            if (sources.mayHave(request, key) || ReservedKeys.isQueue(request.bytes(), request.offset(key), request.length(key))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public boolean prepare(ClientSession session, Command<?> command, Request request, SlotStore store, long nowMs, boolean first) {
         boolean writesThrough = changed != null && changed.permit(session, command, request, store);
         if (writesThrough && !first) {
             // the replies before this one must not wait for the source
@@ -225,9 +236,6 @@ public final class KeySources implements NodeFeature, SourcedKeys {
 
     @Override
     public void prepareInside(Caller caller, Command<?> command, Request request, SlotStore store, long nowMs) {
-        if (store.database() != 0) {
-            return;
-        }
         if (changed != null) {
             changed.permit(null, command, request, store);
         }

@@ -32,6 +32,16 @@ record SourceList(List<KeySource> all) {
         }
     }
 
+    /** Whether an argument of a request begins as the keys of a source do. */
+    boolean mayHave(Request request, int argument) {
+        for (int i = 0; i < all.size(); i++) {
+            if (begins(all.get(i), request.bytes(), request.offset(argument), request.length(argument))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** The first source whose pattern matches an argument of a request, or null. */
     @Nullable Found find(Request request, int argument) {
         return find(request.bytes(), request.offset(argument), request.length(argument));
@@ -39,10 +49,9 @@ record SourceList(List<KeySource> all) {
 
     /** The first source whose pattern matches a key, or null. */
     @Nullable Found find(MemorySegment bytes, int offset, int length) {
-        for (KeySource source : all) {
-            byte[] prefix = source.prefix();
-            if (length >= prefix.length && length <= KEY_BYTES_MAX && MemorySegment.mismatch(
-                    bytes, offset, offset + (long) prefix.length, MemorySegment.ofArray(prefix), 0, prefix.length) < 0) {
+        for (int i = 0; i < all.size(); i++) {
+            KeySource source = all.get(i);
+            if (begins(source, bytes, offset, length)) {
                 SourceKey key = source.definition().pattern().match(bytes.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE));
                 if (key != null) {
                     return isOwn(key.name()) ? null : new Found(source, key);
@@ -50,6 +59,13 @@ record SourceList(List<KeySource> all) {
             }
         }
         return null;
+    }
+
+    /** Each GET and SET comes here, so this allocates nothing. */
+    private static boolean begins(KeySource source, MemorySegment bytes, int offset, int length) {
+        MemorySegment prefix = source.prefix();
+        return length >= prefix.byteSize() && length <= KEY_BYTES_MAX
+                && MemorySegment.mismatch(bytes, offset, offset + prefix.byteSize(), prefix, 0, prefix.byteSize()) < 0;
     }
 
     /** Whether this server keeps data of its own in the key. The pattern {@code *} would match it. */
