@@ -65,7 +65,7 @@ public final class ClientSession extends ClientState {
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
         context = ctx;
-        input = new SessionInput(this, runner, ctx.alloc());
+        input = new SessionInput(this, runner, buffers, ctx.alloc());
         output = new SessionOutput(ctx, buffers.sendsLater());
     }
 
@@ -157,13 +157,12 @@ public final class ClientSession extends ClientState {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf read = (ByteBuf) message;
-        int length = read.readableBytes();
-        runner.statistics().inputBytes(length);
+        runner.statistics().inputBytes(read.readableBytes());
         if (follower() != null) {
             follower().heard();
         }
         try {
-            input().take(buffers.segmentOf(read), length);
+            input().take(read);
             flush();
             input().checkBacklog();
         } catch (RuntimeException | Error fault) {
@@ -171,6 +170,11 @@ public final class ClientSession extends ClientState {
         } finally {
             read.release();
         }
+    }
+
+    /** See {@link SessionInput#room}. */
+    @Nullable ByteBuf roomForRead() {
+        return input == null ? null : input.room();
     }
 
     /**

@@ -3,10 +3,12 @@ package io.granary.node.client;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.lang.foreign.MemorySegment;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Received bytes of a client that cannot be used yet: the beginning of an incomplete request, or requests that wait. The buffer
- * grows with the bytes that have arrived, never by a length that the client has announced.
+ * grows with the bytes that have arrived and by the room for one read, never by a length that the client has announced.
  */
 public final class InputBuffer {
 
@@ -18,7 +20,9 @@ public final class InputBuffer {
     private static final int ROOMY_BYTES = 1024 * 1024;
 
     private final ByteBufAllocator allocator;
-    private ByteBuf bytes;
+    private @Nullable ByteBuf bytes;
+    /** The room after the bytes, while a read may fill it. */
+    private @Nullable ByteBuf lent;
     private MemorySegment segment = MemorySegment.NULL;
     private int from;
     private int to;
@@ -57,6 +61,31 @@ public final class InputBuffer {
         makeRoom(length);
         MemorySegment.copy(source, offset, segment, to, length);
         to += length;
+    }
+
+    /** Gives this buffer, which is empty, room for so many bytes. */
+    void reserve(int capacity) {
+        moveTo(capacity);
+    }
+
+    /** Makes room after the bytes, and returns it for one read. The caller releases it, after {@link #takeBack} if it has read. */
+    ByteBuf lend(int leastBytes, int mostBytes) {
+        makeRoom(leastBytes);
+        ByteBuf held = Objects.requireNonNull(bytes);
+        // Netty reuses the objects of retained slices, so a later read could be mistaken for this one.
+        lent = held.slice(to, Math.min(held.capacity() - to, mostBytes)).clear().retain();
+        return lent;
+    }
+
+    /** Appends the bytes of a read, if they are in the room that {@link #lend} has returned. Returns whether this is the case. */
+    @SuppressWarnings("ReferenceEquality") // buffers with the same content are equal
+    boolean takeBack(ByteBuf read) {
+        if (read != lent) {
+            return false;
+        }
+        lent = null;
+        to += read.readableBytes();
+        return true;
     }
 
     private void makeRoom(int length) {
@@ -104,6 +133,7 @@ public final class InputBuffer {
         if (bytes != null) {
             bytes.release();
             bytes = null;
+            lent = null;
             segment = MemorySegment.NULL;
         }
         from = 0;

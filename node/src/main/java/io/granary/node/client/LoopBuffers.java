@@ -15,22 +15,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * The two buffers of an event loop. All its connections read into the same input buffer and write their replies into the same
  * reply buffer, one connection after the other. Each read is consumed before the next one begins, so no read allocates memory.
- * A connection copies bytes that it cannot use yet into its own {@link InputBuffer}.
+ * A connection copies bytes that it cannot use yet into its own {@link InputBuffer}, and reads the rest of a large request there.
  *
  * <p>A transport with several reads under way at once (io_uring) must not use the shared input buffer. It reads into its own
  * buffers, which are copied into the shared one, one by one. It also sends replies later, so short replies are copied: the event loop
  * would need another reply buffer for each connection.
  */
-public final class LoopBuffers implements RecvByteBufAllocator, AutoCloseable {
+public final class LoopBuffers implements AutoCloseable {
 
-    /** What one read takes from a socket at the most, in bytes. */
+    /** What one read into the buffer of the event loop takes from a socket at the most, in bytes. */
     static final int READ_BYTES = 64 * 1024;
 
     /** What one read takes if the connection does not share the buffer of the event loop. */
     private static final int OWN_READ_BYTES = 16 * 1024;
 
-    /** Full reads from one socket in a row, before the loop's other sockets get their turn. */
-    private static final int READS_IN_A_ROW = 16;
+    /** After so many bytes from one socket in a row, the loop's other sockets get their turn. */
+    private static final int BYTES_IN_A_ROW = 16 * READ_BYTES;
 
     /** After this time, the loop's other sockets get their turn even sooner. */
     private static final long WORK_IN_A_ROW_NANOS = 2_000_000;
@@ -56,6 +56,15 @@ public final class LoopBuffers implements RecvByteBufAllocator, AutoCloseable {
         inputSegment = MemorySegment.ofBuffer(input.nioBuffer(0, READ_BYTES));
         replies = new ReplyBuffer(allocator);
         writer = new ReplyWriter(replies);
+    }
+
+    /**
+     * Lets a connection read into the buffer of this event loop.
+     *
+     * @param session has room for the rest of a large request; null if the connection is not that of a client
+     */
+    public RecvByteBufAllocator shared(@Nullable ClientSession session) {
+        return new SharedReads(this, session);
     }
 
     /** Gives each read of a connection a buffer of its own, which a handler may keep or pass on. */
@@ -105,14 +114,22 @@ public final class LoopBuffers implements RecvByteBufAllocator, AutoCloseable {
     }
 
     @Override
-    public ExtendedHandle newHandle() {
-        return new LoopHandle();
-    }
-
-    @Override
     public void close() {
         input.release();
         replies.close();
+    }
+
+    private record SharedReads(LoopBuffers buffers, @Nullable ClientSession session) implements RecvByteBufAllocator {
+
+        @Override
+        public ExtendedHandle newHandle() {
+            return new LoopHandle();
+        }
+
+        ByteBuf next() {
+            ByteBuf own = session == null ? null : session.roomForRead();
+            return own == null ? buffers.input.clear().retain() : own;
+        }
     }
 
     /**
@@ -120,18 +137,18 @@ public final class LoopBuffers implements RecvByteBufAllocator, AutoCloseable {
      * handle when it moves to another event loop, whose buffers it then finds in the connection's settings. If it no longer belongs to
      * a session, there are none, and each read gets a buffer of its own.
      */
-    private final class LoopHandle implements ExtendedHandle {
-        private @Nullable ByteBuf into = input;
+    private static final class LoopHandle implements RecvByteBufAllocator.ExtendedHandle {
+        private @Nullable SharedReads shared;
         /** Set by {@link #reset}, before any read. */
         @SuppressWarnings("NullAway.Init")
         private ChannelConfig config;
-        private int reads;
+        private int bytesInARow;
         private int attempted;
         private int last;
 
         @Override
         public ByteBuf allocate(ByteBufAllocator allocator) {
-            return into == null ? allocator.directBuffer(OWN_READ_BYTES) : into.clear().retain();
+            return shared == null ? allocator.directBuffer(OWN_READ_BYTES) : shared.next();
         }
 
         @Override
@@ -142,21 +159,24 @@ public final class LoopBuffers implements RecvByteBufAllocator, AutoCloseable {
         @Override
         public void reset(ChannelConfig channel) {
             config = channel;
-            into = channel.getRecvByteBufAllocator() instanceof LoopBuffers current ? current.input : null;
-            workedNanos = 0;
-            reads = 0;
+            shared = channel.getRecvByteBufAllocator() instanceof SharedReads current ? current : null;
+            if (shared != null) {
+                shared.buffers().workedNanos = 0;
+            }
+            bytesInARow = 0;
             last = 0;
             attempted = 0;
         }
 
         @Override
         public void incMessagesRead(int messages) {
-            reads += messages;
+            // only bytes count
         }
 
         @Override
         public void lastBytesRead(int bytes) {
             last = bytes;
+            bytesInARow += bytes;
         }
 
         @Override
@@ -176,8 +196,8 @@ public final class LoopBuffers implements RecvByteBufAllocator, AutoCloseable {
 
         @Override
         public boolean continueReading() {
-            return last > 0 && last == attempted && reads < READS_IN_A_ROW
-                    && workedNanos < WORK_IN_A_ROW_NANOS && config.isAutoRead();
+            return last > 0 && last == attempted && bytesInARow < BYTES_IN_A_ROW
+                    && (shared == null || shared.buffers().workedNanos < WORK_IN_A_ROW_NANOS) && config.isAutoRead();
         }
 
         @Override

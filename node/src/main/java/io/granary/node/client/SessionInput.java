@@ -4,50 +4,90 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The requests of one client, from the arrival of their bytes until they run. They run in the order in which they arrive. What cannot
  * run yet waits in an {@link InputBuffer}: an incomplete request, or all further requests of a client that is suspended or does not
  * read its replies. Only the event loop of the connection uses this class, except for the numbers that CLIENT LIST reads.
+ *
+ * <p>If a request is incomplete after a full read, the next reads go straight into the input buffer ({@link #room}). So most of a large
+ * value is copied only once, into its record.
  */
 final class SessionInput {
 
     /** The session stops reading from a client that waits for a reply after this many bytes of further requests. */
     private static final int READ_AHEAD_BYTES = 64 * 1024;
 
+    /** The most bytes for which the input buffer makes room before they have arrived. */
+    private static final int LARGE_READ_BYTES = 4 * LoopBuffers.READ_BYTES;
+
+    /** The room for the options after a large value, such as an expiry. Without it, the buffer would grow for them. */
+    private static final int OPTIONS_BYTES = 1024;
+
     private final ClientSession session;
     private final RequestRunner runner;
+    private final LoopBuffers buffers;
     private final InputBuffer waiting;
     private boolean running;
     private int runningBytes;
+    /** Whether the latest read, with the bytes that waited before it, was as large as the buffer of the event loop. */
+    private boolean large;
 
-    SessionInput(ClientSession session, RequestRunner runner, ByteBufAllocator allocator) {
+    SessionInput(ClientSession session, RequestRunner runner, LoopBuffers buffers, ByteBufAllocator allocator) {
         this.session = session;
         this.runner = runner;
+        this.buffers = buffers;
         waiting = new InputBuffer(allocator);
     }
 
     /** Runs the requests in received bytes as far as possible, and keeps the rest. */
-    void take(MemorySegment segment, int length) {
+    void take(ByteBuf read) {
         if (session.closing()) {
             return;
         }
+        int length = read.readableBytes();
         long bytes = (long) waiting.size() + length;
+        large = bytes >= LoopBuffers.READ_BYTES;
         if (bytes > session.registry().inputBytesMax(session.authenticated())) {
             session.registry().inputTooLong(session);
             session.close();
         } else if (waiting.isEmpty() && !session.suspension().suspended()) {
+            MemorySegment segment = buffers.segmentOf(read);
             int used = run(segment, 0, length);
             if (used < length && !session.closing()) {
+                if (expectsMuch()) {
+                    waiting.reserve(length - used + Math.max(expectedBytes(), LoopBuffers.READ_BYTES));
+                }
                 waiting.append(segment, used, length - used);
             }
             releaseIfClosing();
         } else if (session.registry().evicts(session, bytes)) {
             session.close();
         } else {
-            waiting.append(segment, 0, length);
+            if (!waiting.takeBack(read)) {
+                waiting.append(buffers.segmentOf(read), 0, length);
+            }
             resume();
         }
+    }
+
+    /** The memory for the next read, which its reader releases; null if the read goes into the buffer of the event loop. */
+    @Nullable ByteBuf room() {
+        if (waiting.isEmpty() || !expectsMuch()) {
+            return null;
+        }
+        int expected = expectedBytes();
+        return waiting.lend(expected, Math.max(expected, LoopBuffers.READ_BYTES));
+    }
+
+    /** Whether the bytes that wait are an incomplete request of a client that sends much. Another handler reads for a primary. */
+    private boolean expectsMuch() {
+        return large && session.mayRun() && !session.ofPrimary();
+    }
+
+    private int expectedBytes() {
+        return (int) Math.min(session.decoder().missing() + OPTIONS_BYTES, LARGE_READ_BYTES);
     }
 
     /** Runs requests that have waited. */

@@ -105,15 +105,16 @@ public final class EventLoops implements AutoCloseable {
     /** Prepares the connection of a client for a new session. The caller adds the session to the pipeline. */
     public ClientSession session(Channel channel, long id, ClientRegistry registry, ClientProfile profile) {
         Loop loop = of(channel.eventLoop());
-        channel.config().setRecvByteBufAllocator(buffers(channel.eventLoop(), profile.secured()));
+        ClientSession session = new ClientSession(id, registry, loop.dispatcher(), loop.buffers(), profile, registry.users().openToAll());
+        channel.config().setRecvByteBufAllocator(buffers(channel.eventLoop(), profile.secured(), session));
         channel.config().setWriteBufferWaterMark(
                 new WriteBufferWaterMark(ClientSession.PENDING_REPLY_BYTES_MAX / 2, ClientSession.PENDING_REPLY_BYTES_MAX));
-        return new ClientSession(id, registry, loop.dispatcher(), loop.buffers(), profile, registry.users().openToAll());
+        return session;
     }
 
     /** The buffers for the reads of a connection. With TLS, and if the transport reads ahead, it cannot share those of its event loop. */
-    RecvByteBufAllocator buffers(EventLoop eventLoop, boolean secured) {
-        return secured || transport.isAsynchronous() ? LoopBuffers.separate() : of(eventLoop).buffers();
+    RecvByteBufAllocator buffers(EventLoop eventLoop, boolean secured, @Nullable ClientSession session) {
+        return secured || transport.isAsynchronous() ? LoopBuffers.separate() : of(eventLoop).buffers().shared(session);
     }
 
     /** What belongs to one of these event loops. */

@@ -79,7 +79,7 @@ public final class NodeConnector {
     private ChannelFuture connect(InetSocketAddress address, @Nullable Consumer<Channel> encryption, int timeoutMs, ChannelHandler handler) {
         EventLoops loops = allLoops.get();
         EventLoop loop = loops.group().next();
-        return connect(address, bootstrap(loop, encryption, timeoutMs, handler, loops.buffers(loop, encryption != null)));
+        return connect(address, bootstrap(loop, encryption, timeoutMs, handler, loops.buffers(loop, encryption != null, null)));
     }
 
     private ChannelFuture connect(InetSocketAddress address, Bootstrap connection) {

@@ -29,6 +29,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -185,6 +187,32 @@ class ClientSessionTest {
             loop.condition.delays().resume(PausePurpose.OPERATOR);
             received.append(peer.received());
             assertThat(received.toString()).as("seed " + seed).isEqualTo(replies.toString());
+        }
+    }
+
+    @Test
+    void theRestOfALargeValueTakesOneReadAndNoFurtherMemory() {
+        try (LoopFixture loop = new LoopFixture(List.of())) {
+            Peer peer = loop.connect();
+            String value = IntStream.range(0, 32 * 1024).mapToObj("%08d"::formatted).collect(Collectors.joining());
+            String set = request("SET", "k", value, "EX", "1000");
+            int first = peer.read(set, 0);
+            int capacity = peer.session().inputCapacity();
+            int allButOne = set.length() - 1;
+            assertThat(first + peer.read(set.substring(0, allButOne), first)).isEqualTo(allButOne);
+            assertThat(peer.session().inputCapacity()).isEqualTo(capacity);
+            assertThat(peer.send("\nGET k\r\n")).isEqualTo("+OK\r\n$" + value.length() + "\r\n" + value + "\r\n");
+            assertThat(peer.session().inputCapacity()).isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 100_000, 3_000_000})
+    void anAnnouncedLengthTakesNoMemory(int arrived) {
+        try (LoopFixture loop = new LoopFixture(List.of())) {
+            Peer peer = loop.connect();
+            assertThat(peer.send("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$500000000\r\n" + "v".repeat(arrived))).isEmpty();
+            assertThat(peer.session().inputCapacity()).isLessThanOrEqualTo(arrived == 100 ? 16 * 1024 : 2 * (arrived + 256 * 1024));
         }
     }
 

@@ -17,8 +17,9 @@ class LoopBuffersTest {
 
     private final LoopBuffers buffers = new LoopBuffers(PooledByteBufAllocator.DEFAULT);
     private final EmbeddedChannel channel = new EmbeddedChannel();
-    private final ChannelConfig config = channel.config();
-    private final RecvByteBufAllocator.ExtendedHandle handle = buffers.newHandle();
+    private final ChannelConfig config = channel.config().setRecvByteBufAllocator(buffers.shared(null));
+    private final RecvByteBufAllocator.ExtendedHandle handle =
+            (RecvByteBufAllocator.ExtendedHandle) config.getRecvByteBufAllocator().newHandle();
 
     @AfterEach
     void free() {
@@ -62,6 +63,7 @@ class LoopBuffersTest {
 
     @Test
     void aReadInMemoryOfItsOwnIsCopied() {
+        handle.reset(config);
         ByteBuf own = Unpooled.wrappedBuffer(new byte[] {1, 2, 3});
         assertThat(buffers.segmentOf(own).get(ValueLayout.JAVA_BYTE, 2)).isEqualTo((byte) 3);
         ByteBuf shared = handle.allocate(PooledByteBufAllocator.DEFAULT);

@@ -50,8 +50,8 @@ import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.sources.SourceDefinition;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
@@ -211,7 +211,7 @@ final class LoopFixture implements AutoCloseable {
                 registry.nextId(), registry, dispatcher, buffers,
                 new ClientProfile("127.0.0.1:1", "127.0.0.1:2", InetAddress.getLoopbackAddress(), 3, 0), true);
         EmbeddedChannel channel = new Connection();
-        channel.config().setAllocator(allocator);
+        channel.config().setAllocator(allocator).setRecvByteBufAllocator(buffers.shared(session));
         channel.pipeline().addLast(session);
         try {
             channel.register();
@@ -296,12 +296,22 @@ final class LoopFixture implements AutoCloseable {
         /** Sends each character as one byte while the connection is open. Returns the received text. */
         String send(String text) {
             StringBuilder received = new StringBuilder();
-            for (int at = 0; at < text.length() && channel.isOpen(); at += LoopBuffers.READ_BYTES) {
-                String part = text.substring(at, Math.min(text.length(), at + LoopBuffers.READ_BYTES));
-                channel.writeInbound(Unpooled.wrappedBuffer(part.getBytes(StandardCharsets.ISO_8859_1)));
+            for (int at = 0; at < text.length() && channel.isOpen(); ) {
+                at += read(text, at);
                 received.append(received());
             }
             return received.toString();
+        }
+
+        /** Lets the node read once from a socket that has the text from {@code at} on. Returns how many bytes it has taken. */
+        @SuppressWarnings("deprecation") // Netty has no other type for it
+        int read(String text, int at) {
+            RecvByteBufAllocator.Handle handle = channel.unsafe().recvBufAllocHandle();
+            handle.reset(channel.config());
+            ByteBuf room = handle.allocate(channel.alloc());
+            int length = Math.min(room.writableBytes(), text.length() - at);
+            channel.writeInbound(room.writeBytes(text.substring(at, at + length).getBytes(StandardCharsets.ISO_8859_1)));
+            return length;
         }
 
         /** The text that was received since the last call. */

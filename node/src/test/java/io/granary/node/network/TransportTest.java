@@ -4,8 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
+import io.granary.resp.Frame;
+import io.granary.resp.RequestEncoder;
 import io.netty.channel.uring.IoUring;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -15,11 +20,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** With each I/O transport, clients of the same event loop get their own replies. */
+/** With each I/O transport, clients of the same event loop get their own replies, also with large values. */
 class TransportTest {
 
     private static final int CLIENTS = 12;
     private static final int ROUNDS = 60;
+    private static final int LARGE_ROUNDS = 3;
+    private static final int LARGE_BYTES_MAX = 600_000;
     private static final int SECONDS_MAX = 60;
 
     @Test
@@ -64,6 +71,33 @@ class TransportTest {
                 messages.forEach(message -> wire.request("ECHO", message));
                 messages.forEach(message -> assertThat(wire.frame().text()).isEqualTo(message));
             }
+            for (int round = 0; round < LARGE_ROUNDS; round++) {
+                overwriteLargeValues(wire, "key" + number, random);
+            }
+        }
+    }
+
+    /** Sends a pipeline in pieces of all sizes. It reads no reply until the end, so each value is overwritten while its reply waits. */
+    private static void overwriteLargeValues(Wire wire, String key, Random random) {
+        List<byte[]> values = new ArrayList<>();
+        ByteArrayOutputStream pipeline = new ByteArrayOutputStream();
+        for (int i = 0; i < 6; i++) {
+            // values of the same length are overwritten in place
+            byte[] value = new byte[i % 2 == 1 ? values.getLast().length : random.nextInt(LARGE_BYTES_MAX >> random.nextInt(4))];
+            random.nextBytes(value);
+            values.add(value);
+            pipeline.writeBytes(RequestEncoder.encode("SET", key, new String(value, StandardCharsets.ISO_8859_1), "EX", "1000"));
+            pipeline.writeBytes(RequestEncoder.encode("GET", key));
+        }
+        byte[] bytes = pipeline.toByteArray();
+        for (int at = 0; at < bytes.length; ) {
+            int end = Math.min(bytes.length, at + 1 + random.nextInt(LARGE_BYTES_MAX >> random.nextInt(16)));
+            wire.send(Arrays.copyOfRange(bytes, at, end));
+            at = end;
+        }
+        for (byte[] value : values) {
+            assertThat(wire.frame().text()).isEqualTo("OK");
+            assertThat(Arrays.mismatch(((Frame.Bulk) wire.frame()).bytes(), value)).as("the first wrong byte").isEqualTo(-1);
         }
     }
 }
