@@ -112,12 +112,12 @@ public final class ClusterView {
     /** The slots that a node owns. */
     public SlotSet ownedBy(NodeView node) {
         BitSet owned = new BitSet(Slot.COUNT);
-        for (int slot = 0; slot < Slot.COUNT; slot++) {
-            if (owners.of(slot) == node) {
-                owned.set(slot);
+        for (OwnedRange range : ranges()) {
+            if (range.owner() == node) {
+                owned.set(range.first(), range.last() + 1);
             }
         }
-        return SlotSet.of(owned.stream());
+        return SlotSet.of(owned);
     }
 
     /** All ranges of neighbouring slots that have one owner, in ascending order; slots without an owner are left out. */

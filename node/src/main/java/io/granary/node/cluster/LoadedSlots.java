@@ -42,9 +42,8 @@ final class LoadedSlots {
         List<Integer> unassigned = new ArrayList<>();
         List<CompletableFuture<Output.Answer>> answers = new ArrayList<>();
         for (int slot = 0; slot < Slot.COUNT && !view.myself().is(NodeFlag.REPLICA); slot++) {
-            boolean settled = view.isMine(slot) || view.importingFrom(slot) != null || changesHands(view, slot)
-                    || keyspace.hidden().contains(slot);
-            if (keyspace.sizeOfSlot(slot) == 0 || settled) {
+            if (keyspace.sizeOfSlot(slot) == 0 || view.isMine(slot) || view.importingFrom(slot) != null || changesHands(view, slot)
+                    || keyspace.hidden().contains(slot)) {
                 continue;
             }
             NodeView owner = view.owner(slot);
