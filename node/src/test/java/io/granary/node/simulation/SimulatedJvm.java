@@ -19,22 +19,27 @@ final class SimulatedJvm {
 
     static final SimulatedJvm SHARED = new SimulatedJvm();
 
-    /** Killed nodes and failed plays leave memory behind, so a new process begins after so many plays. */
-    private static final int PLAYS_PER_PROCESS = 250;
+    /** A failed play leaves the memory of its nodes, so a new process begins after so many of them. */
+    private static final int FAILURES_PER_PROCESS = 100;
+    /** The second compiler works for some minutes, and then doubles the speed. */
+    private static final int SEEDS_FOR_SECOND_COMPILER = 250;
 
     /** Has the patch of the JDK, the files of the running play, and the standard error. Null before the first play. */
     private Path folder;
     private volatile Process process;
-    private int plays;
+    private int failures;
 
     private SimulatedJvm() {}
 
     synchronized Outcome play(Play play) {
         try {
-            if (process == null || !process.isAlive() || ++plays % PLAYS_PER_PROCESS == 0) {
+            if (process == null || !process.isAlive() || failures >= FAILURES_PER_PROCESS) {
+                failures = 0;
                 start();
             }
-            return ask(play);
+            Outcome outcome = ask(play);
+            failures += outcome.failure() == null ? 0 : 1;
+            return outcome;
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
@@ -93,8 +98,7 @@ final class SimulatedJvm {
                 "-Dio.netty.transport.noNative=true", "-Dio.netty.tryReflectionSetAccessible=true", "-Dio.netty.jfr.enabled=false",
                 "-Dio.netty.allocator.type=unpooled", "-Dio.netty.leakDetection.level=disabled", "-Dio.netty.machineId=02:00:00:00:00:01",
                 "-Dio.netty.processId=1"));
-        if (Integer.getInteger("granary.seeds", 0) < PLAYS_PER_PROCESS && Tier.current() != Tier.SOAK) {
-            // the second compiler pays only in a long run
+        if (Integer.getInteger("granary.seeds", 0) < SEEDS_FOR_SECOND_COMPILER && Tier.current() != Tier.SOAK) {
             words.add("-XX:TieredStopAtLevel=1");
         }
         System.getProperties().stringPropertyNames().stream().filter(name -> name.startsWith("granary."))
