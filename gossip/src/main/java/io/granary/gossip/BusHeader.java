@@ -1,6 +1,8 @@
 package io.granary.gossip;
 
 import io.granary.slots.SlotSet;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The header of every message: facts about its sender.
@@ -24,7 +26,7 @@ public record BusHeader(
         long configEpoch,
         long offset,
         SlotSet slots,
-        NodeId primary,
+        @Nullable NodeId primary,
         String ip,
         int port,
         int secondPort,
@@ -32,7 +34,7 @@ public record BusHeader(
         int flags,
         boolean ok,
         int messageFlags,
-        Stamp stamp) {
+        @Nullable Stamp stamp) {
 
     /** In the flags: the sender reads published messages with Valkey's short header. */
     public static final int READS_SHORT_HEADERS = 1 << 11;
@@ -66,10 +68,11 @@ public record BusHeader(
      *     primary has paused its writes
      * @param counted whether the sender is a replica that knows which replicas its primary counts for {@code
      *     cluster-write-quorum}
+     * @param historyEpoch see {@link ReplicationStatus#epoch}
      */
     public record Stamp(
             long boot, long sequence, long answered, int promiseMs, boolean standing, boolean behind, boolean sure,
-            boolean counted) {
+            boolean counted, long historyEpoch) {
 
         public static final int PROMISE_LIMIT_MS = 0xffff;
 
@@ -84,15 +87,26 @@ public record BusHeader(
             this(boot, sequence, 0, 0, false, false, false);
         }
 
-        /** From a node that does not know which replicas its primary counts. */
+        /** From a node that does not know the epoch of its history. */
+        public Stamp(
+                long boot, long sequence, long answered, int promiseMs, boolean standing, boolean behind, boolean sure, boolean counted) {
+            this(boot, sequence, answered, promiseMs, standing, behind, sure, counted, ReplicationStatus.NO_EPOCH);
+        }
+
+        /** From a node that also does not know which replicas its primary counts. */
         public Stamp(
                 long boot, long sequence, long answered, int promiseMs, boolean standing, boolean behind, boolean sure) {
             this(boot, sequence, answered, promiseMs, standing, behind, sure, false);
         }
 
         public Stamp asSure() {
-            return new Stamp(boot, sequence, answered, promiseMs, standing, behind, true, counted);
+            return new Stamp(boot, sequence, answered, promiseMs, standing, behind, true, counted, historyEpoch);
         }
+    }
+
+    /** The stamp of a message that is known to come from a Granary node. */
+    public Stamp requireStamp() {
+        return Objects.requireNonNull(stamp, "the sender is no Granary node");
     }
 
     public BusHeader with(Stamp newStamp) {
@@ -107,11 +121,11 @@ public record BusHeader(
         return with(newSlots, configEpoch, stamp);
     }
 
-    private BusHeader with(long newConfigEpoch, Stamp newStamp) {
+    private BusHeader with(long newConfigEpoch, @Nullable Stamp newStamp) {
         return with(slots, newConfigEpoch, newStamp);
     }
 
-    private BusHeader with(SlotSet newSlots, long newConfigEpoch, Stamp newStamp) {
+    private BusHeader with(SlotSet newSlots, long newConfigEpoch, @Nullable Stamp newStamp) {
         return new BusHeader(
                 sender,
                 currentEpoch,

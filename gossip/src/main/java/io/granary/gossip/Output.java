@@ -1,5 +1,7 @@
 package io.granary.gossip;
 
+import org.jspecify.annotations.Nullable;
+
 
 /**
  * The outputs of the cluster state machine, which the driver executes in the order of the list. Some outputs may happen only
@@ -41,9 +43,12 @@ public sealed interface Output {
 
     /**
      * This node is a primary from now on: it stops replicating, keeps its data and accepts writes. This always precedes the
-     * view that says so.
+     * view that says so. Its history continues in its new config epoch.
      */
-    record Promote() implements Output {}
+    record Promote(long epoch) implements Output {}
+
+    /** This primary stays one although a replica was voted for. Its history continues in its new config epoch. */
+    record Reelected(long epoch) implements Output {}
 
     /**
      * This node is a replica of {@code primary} from now on, or the primary has a new address. The node replicates from the
@@ -84,7 +89,7 @@ public sealed interface Output {
     record Lease(long untilMs) implements Output {}
 
     /** The answer to an operator: {@code text} is what to reply, or null and {@code error} the whole error ("ERR ..."). */
-    record Answer(long number, String text, String error) implements Output {}
+    record Answer(long number, @Nullable String text, @Nullable String error) implements Output {}
 
     /** A line that an operator would act on. */
     record Log(Level level, String text) implements Output {}

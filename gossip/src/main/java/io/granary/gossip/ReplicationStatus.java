@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
  * The state of this node's replication.
  *
  * @param offset the replication offset: the end of what a primary has written, or a replica has applied
+ * @param epoch the config epoch in which the history began that this offset belongs to, or {@link #NO_EPOCH}
  * @param silenceMs on a replica, the time since the last byte from its primary, or since the link broke if it is down; 0 on a
  *     primary
  * @param synced whether a replica has the data of a completed sync, perhaps with an earlier primary; true on a primary
@@ -14,11 +15,14 @@ import org.jspecify.annotations.Nullable;
  *     primary
  */
 public record ReplicationStatus(
-        long offset, long silenceMs, boolean synced, boolean linked, @Nullable CountedReplicas counted) {
+        long offset, long epoch, long silenceMs, boolean synced, boolean linked, @Nullable CountedReplicas counted) {
 
-    /** Without a write quorum. */
+    /** The epoch of a history is not known. */
+    public static final long NO_EPOCH = -1;
+
+    /** Without a write quorum, and without an epoch. */
     public ReplicationStatus(long offset, long silenceMs, boolean synced, boolean linked) {
-        this(offset, silenceMs, synced, linked, null);
+        this(offset, NO_EPOCH, silenceMs, synced, linked, null);
     }
 
     /** The state of a node that has been neither a primary nor a replica yet. */

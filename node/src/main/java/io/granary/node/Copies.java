@@ -1,9 +1,12 @@
 package io.granary.node;
 
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.node.aof.AppendOnlyFile;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
+import io.granary.node.replication.HistoryIds;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.replicas.PlannedFailover;
 import io.granary.node.replication.replicas.Replicas;
@@ -31,18 +34,22 @@ record Copies(
                         Observability.demand(node::observability), storage.sourceVersion(), configuration),
                 base.surroundings().disk(), log, configuration, () -> node.observability().changes(), storage::replicationPoint);
         ObsoleteFiles obsoleteFiles = new ObsoleteFiles(log);
+        HistoryIds ids = new HistoryIds(base.names(), () -> {
+            ClusterView view = peers.view();
+            return view == null ? ReplicationStatus.NO_EPOCH : view.myself().configEpoch();
+        });
         Replication replication = new Replication(
-                storage.history(), keyspace, condition, peers.connector(), persistence.loading(), obsoleteFiles, base.names(), clock, log,
+                storage.history(), keyspace, condition, peers.connector(), persistence.loading(), obsoleteFiles, ids, clock, log,
                 base.faults(), configuration);
         AppendOnlyFile appendOnlyFile = new AppendOnlyFile(
-                base.surroundings().disk(), persistence, replication, keyspace, condition, node::gate, base.names(), clock, log,
+                base.surroundings().disk(), persistence, replication, keyspace, condition, node::gate, ids, clock, log,
                 configuration);
         if (base.clustered()) {
             obsoleteFiles.add(persistence.loading());
             obsoleteFiles.add(appendOnlyFile);
         }
         Replicas replicas = new Replicas(
-                storage.history(), persistence.snapshots(), keyspace, condition, base.names(), clock, log, node::allocator, configuration,
+                storage.history(), persistence.snapshots(), keyspace, condition, ids, clock, log, node::allocator, configuration,
                 new Replicas.Quorum(peers::view, replication::counted, node::gate));
         PlannedFailover failover = new PlannedFailover(
                 replicas, replication, condition, storage.pauseBarrier(), peers.changes(), clock, log);

@@ -70,7 +70,7 @@ public final class OwnRole {
             forkedAt = handedOver ? state.failover.pausedOffset : forkOf(primary);
             // The link to the former primary says nothing about the new one, from which no data has arrived yet.
             ReplicationStatus own = state.data.replication;
-            state.data.replication = new ReplicationStatus(own.offset(), Long.MAX_VALUE, own.synced(), false);
+            state.data.replication = new ReplicationStatus(own.offset(), own.epoch(), Long.MAX_VALUE, own.synced(), false, null);
         }
         state.data.outOfStep |= me.isPrimary();
         state.becomes(me, NodeFlag.REPLICA);
@@ -121,6 +121,22 @@ public final class OwnRole {
         if (!state.data.behind) {
             long offset = inStep ? status.offset() : Math.min(status.offset(), forkedAt);
             me.offset = state.data.replication.synced() ? offset : 0;
+            me.historyEpoch = me.offset > 0 ? status.epoch() : ReplicationStatus.NO_EPOCH;
+        }
+    }
+
+    /**
+     * A replica that is not in step yet tells less than each node of its shard that has a later history. Its own offset may be higher, with
+     * writes that were never acknowledged. To be called after every input, before an election may begin.
+     */
+    public void yieldToLaterHistories() {
+        Node me = state.myself;
+        if (me.isReplica() && !state.data.replication.linked()) {
+            for (Node node : state.nodes()) {
+                if (me.hasEarlierHistoryThan(node) && node.shard().equals(me.shard())) {
+                    me.offset = Math.min(me.offset, Math.max(1, node.offset - 1));
+                }
+            }
         }
     }
 
@@ -214,7 +230,7 @@ public final class OwnRole {
     public void tellPromotion() {
         if (told != null && state.myself.isPrimary()) {
             told = null;
-            state.out.add(new Output.Promote());
+            state.out.add(new Output.Promote(state.myself.configEpoch));
         }
     }
 

@@ -52,7 +52,7 @@ public final class QuorumConfirmation {
     }
 
     public void answered(Node node, BusHeader pong) {
-        if (pong.stamp().answered() > askedFrom && pong.currentEpoch() >= epoch) {
+        if (pong.requireStamp().answered() > askedFrom && pong.currentEpoch() >= epoch) {
             given.put(node, pong.configEpoch());
         }
     }

@@ -1,6 +1,7 @@
 package io.granary.gossip.failover;
 
 import io.granary.gossip.BusHeader;
+import io.granary.gossip.Output;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.FailoverOrder;
 import io.granary.gossip.state.Messages;
@@ -150,6 +151,9 @@ public final class Reelection {
 
     private void win() {
         Node me = state.myself;
+        if (UnresolvedElections.bars(me, me.configEpoch)) {
+            state.out.add(new Output.Reelected(epoch));
+        }
         me.configEpoch = epoch;
         unresolved.decided(me, epoch);
         epoch = 0;

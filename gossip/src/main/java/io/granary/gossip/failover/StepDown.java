@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  * follow it. Then the other node has all writes of its time. It still believes that it is the primary, or the nodes file shows
  * it as a failed node without slots. So this primary waits for each failed node of its shard as for its own replicas.
  *
+ * <p>OFFSETS OF DIFFERENT HISTORIES. The predecessor may also have run writes after it was replaced. They were never acknowledged, but its
+ * offset may be higher than that of this primary. So each node also tells the epoch in which its history began. A node with an earlier
+ * history never has more.
+ *
  * <p>IF NO REPLICA TAKES OVER. The primary serves what it has once each of these nodes is known to have no more than itself, or
  * has failed and stayed away for long. It waits without limit in two cases, because only an operator can decide that the data is
  * not wanted (CLUSTER FORGET):
@@ -110,7 +114,7 @@ public final class StepDown {
 
     private boolean canReplace(Node replica) {
         Node me = state.myself;
-        return replica.primary == me && replica.offset > me.offset && !replica.isFailing() && !replica.is(NodeFlag.NOFAILOVER);
+        return replica.primary == me && replica.hasMoreThan(me) && !replica.isFailing() && !replica.is(NodeFlag.NOFAILOVER);
     }
 
     void tick() {
@@ -146,7 +150,7 @@ public final class StepDown {
             if (node.primary != state.myself && !unheard.contains(node)) {
                 continue;
             }
-            boolean hasLess = heard.contains(node) && node.offset <= state.myself.offset;
+            boolean hasLess = heard.contains(node) && !node.hasMoreThan(state.myself);
             if (!hasLess && !isLost(node)) {
                 return node;
             }

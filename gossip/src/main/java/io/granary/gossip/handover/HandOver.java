@@ -201,7 +201,7 @@ public final class HandOver {
                 && sender.slots().minus(state.abandoned()).equals(ping.slots())
                 && state.out.failure() == null;
         return same && (sender == state.myself.primary
-                || !ping.stamp().behind() && !UnresolvedElections.bars(sender, ping.configEpoch()) && unresolved.mayGiveWord());
+                || !ping.requireStamp().behind() && !UnresolvedElections.bars(sender, ping.configEpoch()) && unresolved.mayGiveWord());
     }
 
     public void saveFailed() {

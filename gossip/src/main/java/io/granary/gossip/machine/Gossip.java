@@ -223,6 +223,7 @@ public final class Gossip {
         }
         role.leaveDemotedPrimary();
         role.followLeaderOfShard();
+        role.yieldToLaterHistories();
         safety.step();
         election.step();
         handOver.step();

@@ -9,6 +9,7 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.Output;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.SlotGrant;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.failover.Election;
 import io.granary.gossip.failover.Epochs;
 import io.granary.gossip.failover.FailoverSafety;
@@ -111,6 +112,8 @@ final class Reception {
         epochs.heard(sender, message.header());
         if (news) {
             sender.offset = message.header().offset();
+            BusHeader.Stamp stamp = message.header().stamp();
+            sender.historyEpoch = stamp == null ? ReplicationStatus.NO_EPOCH : stamp.historyEpoch();
             sender.offsetOfPrimary = message.header().isPrimary();
             safety.heard(sender, message.header());
             failures.heard(sender);
@@ -255,7 +258,7 @@ final class Reception {
                 : sender.flags.remove(NodeFlag.NOFAILOVER)) {
             state.changedSoft();
         }
-        if (header.isPrimary()) {
+        if (header.primary() == null) {
             claims.promote(sender);
         } else {
             claims.demote(sender, state.node(header.primary()), header);

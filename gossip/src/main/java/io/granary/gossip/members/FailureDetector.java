@@ -136,7 +136,7 @@ public final class FailureDetector {
 
     private boolean hasReplicaWithMore(Node primary) {
         return state.nodes().stream()
-                .anyMatch(node -> node.primary == primary && !node.isFailing() && node.offset > primary.offset);
+                .anyMatch(node -> node.primary == primary && !node.isFailing() && node.hasMoreThan(primary));
     }
 
     /** To be called after every input: suspects nodes that have refused connections, and reports what has changed. */

@@ -75,6 +75,7 @@ final class MessageHeaders {
     BusHeader.Stamp stamp(long answered, int promiseMs) {
         boolean standing = state.failover.standing || state.failover.succeeded != null;
         boolean counted = state.data.replication.counted() != null;
-        return new BusHeader.Stamp(boot, sequence, answered, promiseMs, standing, state.data.behind, false, counted);
+        return new BusHeader.Stamp(
+                boot, sequence, answered, promiseMs, standing, state.data.behind, false, counted, state.myself.historyEpoch);
     }
 }

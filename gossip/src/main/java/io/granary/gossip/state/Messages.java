@@ -83,7 +83,7 @@ public final class Messages {
      */
     public void askForConfirmation(Link link) {
         BusHeader header = headers.next();
-        heartbeat(link, MessageType.PING, header.with(header.stamp().asSure()), false);
+        heartbeat(link, MessageType.PING, header.with(header.requireStamp().asSure()), false);
     }
 
     public void meet(Link link) {
@@ -99,10 +99,10 @@ public final class Messages {
     public void confirmation(Link link, BusMessage.Heartbeat ping) {
         state.out.saveAll();
         BusHeader header = headers.nextAfterSave(0);
-        BusHeader.Stamp stamp = header.stamp();
+        BusHeader.Stamp stamp = header.requireStamp();
         BusHeader.Stamp sure = new BusHeader.Stamp(
-                stamp.boot(), stamp.sequence(), ping.header().stamp().sequence(), 0, stamp.standing(), stamp.behind(), true,
-                stamp.counted());
+                stamp.boot(), stamp.sequence(), ping.header().requireStamp().sequence(), 0, stamp.standing(), stamp.behind(), true,
+                stamp.counted(), stamp.historyEpoch());
         sender.sendAfterSave(link, new BusMessage.Heartbeat(
                 MessageType.PONG, header.with(sure), gossip.contested(link.node), List.of()));
     }
@@ -188,7 +188,7 @@ public final class Messages {
             Link link, MessageType type, BusHeader header, boolean gossips, boolean readsExtensions) {
         List<GossipEntry> entries = gossips ? gossip.full(link.node) : gossip.contested(link.node);
         // a node that is asked to confirm a grant has to know the grant
-        boolean granting = header.stamp().sure() && state.handOver.granting != null;
+        boolean granting = header.requireStamp().sure() && state.handOver.granting != null;
         boolean names = readsExtensions && (gossips || BusSender.isForeign(link));
         boolean insider = state.handOver.toldReplicas && link.node != null && link.node.primary == state.myself;
         return new BusMessage.Heartbeat(
@@ -279,7 +279,7 @@ public final class Messages {
             Collection<Node> nodes, FailoverOrder order, SlotSet slots, BooleanSupplier standing) {
         BusHeader header = headers.nextAfterSave(order == FailoverOrder.NONE ? 0 : BusHeader.FORCE_ACK).with(slots);
         requestVotes(
-                nodes, order == FailoverOrder.AGREED ? header.with(header.stamp().asSure()) : header, standing);
+                nodes, order == FailoverOrder.AGREED ? header.with(header.requireStamp().asSure()) : header, standing);
     }
 
     /** As before, but a voter refuses if another node has got one of the slots in this epoch or a later one. */

@@ -4,6 +4,7 @@ import io.granary.gossip.BusHeader;
 import io.granary.gossip.ClientPorts;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.slots.SlotSet;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -44,6 +45,9 @@ public final class Node {
 
     /** Its replication offset. */
     public long offset;
+
+    /** The config epoch in which the history began that this offset belongs to, if that is known. */
+    public long historyEpoch = ReplicationStatus.NO_EPOCH;
 
     /** Whether the node has told that offset as a primary. */
     public boolean offsetOfPrimary;
@@ -163,6 +167,16 @@ public final class Node {
 
     public boolean isReplica() {
         return flags.contains(NodeFlag.REPLICA);
+    }
+
+    /** Whether the other node's history has replaced that of this one. Then their offsets do not tell which has more. */
+    public boolean hasEarlierHistoryThan(Node other) {
+        return historyEpoch != ReplicationStatus.NO_EPOCH && historyEpoch < other.historyEpoch;
+    }
+
+    /** Whether the node may have acknowledged writes that its primary has lost. */
+    public boolean hasMoreThan(Node primary) {
+        return offset > primary.offset && !hasEarlierHistoryThan(primary);
     }
 
     /** Whether the node is a primary that has lost data, but still has at least as much as another node with this offset. */

@@ -7,6 +7,7 @@ import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.SlotGrant;
 import io.granary.slots.SlotSet;
 import java.nio.ByteBuffer;
@@ -131,7 +132,7 @@ public final class BusDecoder {
                 unsigned(in, BusLayout.FLAGS_AT) & HEADER_FLAGS,
                 in.get(BusLayout.STATE_AT) == 0,
                 in.get(BusLayout.MESSAGE_FLAGS_AT) & 0xff
-                        | (in.get(BusLayout.OWN_MESSAGE_FLAGS_AT) & 0xff) << BusLayout.OWN_MESSAGE_FLAGS_SHIFT,
+                        | (unsigned(in, BusLayout.OWN_FLAGS_AT) & BusLayout.OWN_FLAGS_MASK) << BusLayout.OWN_MESSAGE_FLAGS_SHIFT,
                 stamp(in));
     }
 
@@ -145,8 +146,15 @@ public final class BusDecoder {
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_STANDING) != 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_BEHIND) != 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_SURE) != 0,
-                        (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_COUNTED) != 0)
+                        (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_COUNTED) != 0,
+                        historyEpoch(in))
                 : null;
+    }
+
+    private static long historyEpoch(ByteBuffer in) {
+        int age = (unsigned(in, BusLayout.OWN_FLAGS_AT) >> BusLayout.HISTORY_AGE_SHIFT) - 1;
+        long configEpoch = in.getLong(BusLayout.CONFIG_EPOCH_AT);
+        return age < 0 || age > configEpoch ? ReplicationStatus.NO_EPOCH : configEpoch - age;
     }
 
     private static BusMessage heartbeat(ByteBuffer in, MessageType type, BusHeader header) throws Malformed {

@@ -5,6 +5,7 @@ import io.granary.gossip.BusMessage;
 import io.granary.gossip.GossipEntry;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.PingExtension;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.SlotGrant;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -107,7 +108,14 @@ public final class BusEncoder {
         putShort(out, BusLayout.FLAGS_AT, header.flags());
         out.put(BusLayout.STATE_AT, (byte) (header.ok() ? 0 : 1));
         out.put(BusLayout.MESSAGE_FLAGS_AT, (byte) header.messageFlags());
-        out.put(BusLayout.OWN_MESSAGE_FLAGS_AT, (byte) (header.messageFlags() >> BusLayout.OWN_MESSAGE_FLAGS_SHIFT));
+        putShort(out, BusLayout.OWN_FLAGS_AT,
+                historyAge(header) << BusLayout.HISTORY_AGE_SHIFT | header.messageFlags() >> BusLayout.OWN_MESSAGE_FLAGS_SHIFT);
+    }
+
+    private static int historyAge(BusHeader header) {
+        long epoch = header.stamp() == null ? ReplicationStatus.NO_EPOCH : header.stamp().historyEpoch();
+        long age = header.configEpoch() - epoch;
+        return epoch != ReplicationStatus.NO_EPOCH && age >= 0 && age < BusLayout.HISTORY_AGE_LIMIT ? (int) age + 1 : 0;
     }
 
     private static void putStamp(ByteBuffer out, BusHeader.Stamp stamp) {

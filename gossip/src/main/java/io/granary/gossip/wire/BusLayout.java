@@ -34,10 +34,16 @@ final class BusLayout {
     static final int STATE_AT = 2252;
     static final int MESSAGE_FLAGS_AT = 2253;
 
-    /** The last of three bytes of message flags, of which Redis and Valkey use the first. */
-    static final int OWN_MESSAGE_FLAGS_AT = 2255;
+    /**
+     * The last two of three bytes of message flags, of which Redis and Valkey use the first. The lowest four bits are Granary's own flags.
+     * The others are 1 plus the config epoch minus the epoch of the sender's history; 0 if that is not known or does not fit.
+     */
+    static final int OWN_FLAGS_AT = 2254;
 
+    static final int OWN_FLAGS_MASK = 0xf;
     static final int OWN_MESSAGE_FLAGS_SHIFT = 16;
+    static final int HISTORY_AGE_SHIFT = 4;
+    static final int HISTORY_AGE_LIMIT = 0xfff;
 
     /** The length of the fixed header. */
     static final int HEADER_BYTES = 2256;

@@ -67,7 +67,7 @@ final class CompletenessTest {
 
     private void replicated(long epoch, NodeId... counted) {
         subject.give(new Input.Replicated(
-                new ReplicationStatus(100, 0, true, true, new CountedReplicas(epoch, Set.of(counted), Set.of()))));
+                new ReplicationStatus(100, 0, 0, true, true, new CountedReplicas(epoch, Set.of(counted), Set.of()))));
     }
 
     private NodeId me() {

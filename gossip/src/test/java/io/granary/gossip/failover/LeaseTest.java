@@ -326,6 +326,7 @@ final class LeaseTest {
         assertTrue(subject.view.myself().configEpoch() < asked);
         votes(two, asked);
         assertEquals(asked, subject.view.myself().configEpoch());
+        assertTrue(subject.outputs.contains(new Output.Reelected(asked)));
     }
 
     private void votes(Peer voter, long epoch) {

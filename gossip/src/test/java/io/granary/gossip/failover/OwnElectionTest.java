@@ -192,7 +192,7 @@ final class OwnElectionTest {
         vote(third, 11);
         assertTrue(leads());
         assertEquals(11, subject.view.myself().configEpoch());
-        assertTrue(subject.outputs.contains(new Output.Promote()));
+        assertTrue(subject.outputs.contains(new Output.Promote(subject.view.myself().configEpoch())));
         assertEquals(0, subject.view.ownedBy(subject.view.node(primary.id)).size());
     }
 
@@ -499,7 +499,7 @@ final class OwnElectionTest {
         assertEquals("OK", order(new OperatorRequest.Reset(false)));
         assertTrue(subject.view.myself().isPrimary());
         assertFalse(subject.view.myself().shard().equals(shard));
-        assertTrue(subject.outputs.contains(new Output.Promote()));
+        assertTrue(subject.outputs.contains(new Output.Promote(subject.view.myself().configEpoch())));
         assertTrue(subject.outputs.stream().anyMatch(output ->
                 output instanceof Output.DropKeys drop && drop.slots().length == Slot.COUNT));
     }

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 final class ToldOffsetTest {
 
     private static final NodeId PRIMARY = new NodeId("a".repeat(40));
+    private static final long HISTORY_EPOCH = 4;
 
     private long sequence;
 
@@ -34,7 +35,7 @@ final class ToldOffsetTest {
 
     /** A replica has this offset in its replication log. Returns the offset that it tells its primary. */
     private static long told(Subject replica, Peer primary, long offset, boolean linked) {
-        replica.give(new Input.Replicated(new ReplicationStatus(offset, linked ? 0 : Long.MAX_VALUE, true, linked)));
+        replica.give(new Input.Replicated(new ReplicationStatus(offset, HISTORY_EPOCH, linked ? 0 : Long.MAX_VALUE, true, linked, null)));
         replica.outputs.clear();
         primary.ping();
         return replica.sent(BusMessage.Heartbeat.class).getLast().header().offset();
@@ -90,6 +91,27 @@ final class ToldOffsetTest {
         stamp(primary, true);
         primary.ping();
         assertEquals(70, told(replica, primary, 100, false));
+    }
+
+    /** The primary has lost all data, so only the sibling knows the later history. */
+    @Test
+    void aReplicaHasLessThanASiblingWithALaterHistory() {
+        Subject replica = Subject.fresh();
+        Peer primary = new Peer(replica, 'a');
+        primary.slots = SlotSet.of(5);
+        stamp(primary, true);
+        primary.ping();
+        assertEquals("OK", replica.ask(new OperatorRequest.Replicate(primary.id.hex(), false)));
+        assertEquals(200, told(replica, primary, 200, true));
+        Peer sibling = new Peer(replica, 'b');
+        sibling.primary = primary.id;
+        sibling.offset = 150;
+        for (long epoch : new long[] {ReplicationStatus.NO_EPOCH, HISTORY_EPOCH - 1, HISTORY_EPOCH, HISTORY_EPOCH + 1}) {
+            sibling.stamp = new BusHeader.Stamp(8, ++sequence, 0, 0, false, false, false, false, epoch);
+            sibling.ping();
+            assertEquals(epoch > HISTORY_EPOCH ? 149 : 200, told(replica, primary, 200, false));
+        }
+        assertEquals(200, told(replica, primary, 200, true), "a replica that is in step has the history of its primary");
     }
 
     private static NodesFile.Entry entry(NodeId id, NodeId primary, SlotSet slots, NodeFlag... flags) {

@@ -257,7 +257,7 @@ final class RealPeersTest {
                     Thread.startVirtualThread(() -> give(new Input.WritesPaused(status.offset())));
                 }
                 case Output.ResumeWrites _ -> paused = false;
-                case Output.Follow _, Output.AwaitOffset _, Output.Lease _, Output.ServeBehind _, Output.DropKeys _,
+                case Output.Follow _, Output.AwaitOffset _, Output.Lease _, Output.ServeBehind _, Output.DropKeys _, Output.Reelected _,
                         Output.Answer _, Output.Log _ -> {}
             }
         }

@@ -344,6 +344,7 @@ final class SimulatedNode implements Station {
             case Output.ResumeWrites _ -> replication.resume();
             case Output.AwaitOffset(long offset) -> replication.await(offset);
             case Output.Lease(long untilMs) -> leaseUntilMs = untilMs;
+            case Output.Reelected _ -> { }
             case Output.ServeBehind _ -> replication.serve();
             case Output.Answer answer -> {
                 Consumer<Output.Answer> asker = questions.remove(answer.number());

@@ -196,13 +196,13 @@ final class SimulatedReplication {
 
     /** The offset of an empty log is 1, so that a synced replica never reports 0. */
     long offset() {
-        return writes.size() + 1;
+        return writes.size() + 1L;
     }
 
     ReplicationStatus status() {
         long silenceMs = following == null ? 0 : heardMs < 0 ? Long.MAX_VALUE : timeline.nowMs() - heardMs;
         return new ReplicationStatus(
-                offset(), silenceMs, true, following == null || linked, following == null ? null : counted);
+                offset(), ReplicationStatus.NO_EPOCH, silenceMs, true, following == null || linked, following == null ? null : counted);
     }
 
     void promote() {

@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The folder of the append-only file. The manifest is always replaced as a whole, and is on disk when the method returns. So after
@@ -154,9 +155,32 @@ final class AofFolder implements ObsoleteFiles.Files {
         if (!beginsWithSnapshot(part)) {
             return IncrementTail.offset(disk, file(part));
         }
+        ReplicationPoint point = pointOfSnapshot(part);
+        return point == null ? IncrementTail.UNKNOWN : point.offset();
+    }
+
+    /** The last replication ID that the files contain; null if they contain none. */
+    synchronized @Nullable String historyId() throws IOException {
+        for (AofManifest.Part part : manifest.loaded().reversed()) {
+            String id = size(part) == 0 ? null : historyIdIn(part);
+            if (id != null) {
+                return id;
+            }
+        }
+        return null;
+    }
+
+    private @Nullable String historyIdIn(AofManifest.Part part) throws IOException {
+        if (!beginsWithSnapshot(part)) {
+            return IncrementTail.historyId(disk, file(part));
+        }
+        ReplicationPoint point = pointOfSnapshot(part);
+        return point == null ? null : point.id();
+    }
+
+    private @Nullable ReplicationPoint pointOfSnapshot(AofManifest.Part part) throws IOException {
         try (ReadableByteChannel source = disk.open(file(part))) {
-            ReplicationPoint point = LoadedRdb.point(source, size(part));
-            return point == null ? IncrementTail.UNKNOWN : point.offset();
+            return LoadedRdb.point(source, size(part));
         }
     }
 

@@ -84,7 +84,7 @@ final class AofStart {
             AofFolder folder = folder();
             Part last = folder.manifest().current();
             boolean whole = last != null && complete(folder, last).isSet(folder.size(last), null);
-            return Loading.FileFacts.of(whole, folder.isObsolete(), folder.offset());
+            return Loading.FileFacts.of(whole, folder.isObsolete(), folder.offset(), folder.historyId());
         } catch (StartFailure | IOException _) {
             // the attempt to load them will show the reason
             return Loading.FileFacts.NONE;

@@ -8,6 +8,7 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.OwnChanges;
 import io.granary.node.condition.PauseBarrier;
 import io.granary.node.priority.ThreadPriority;
+import io.granary.node.replication.HistoryIds;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.snapshot.Loading;
@@ -51,8 +52,8 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     private volatile int pauses;
     /** How many orders to follow a primary have not been carried out yet. */
     private final AtomicInteger turns = new AtomicInteger();
-    /** The replication offset of the node's file while the file still has to be loaded; 0 if there is nothing to load. */
-    private volatile long offsetToLoad;
+    /** The node's file while it still has to be loaded. */
+    private volatile Loading.FileFacts toLoad = Loading.FileFacts.NONE;
     /** Clients wait for the start of a pause and for a promotion, so this thread has a high priority. */
     private final ExecutorService roles = Executors.newSingleThreadExecutor(
             ThreadPriority.PROMPT.factory(Thread.ofPlatform().daemon().name("cluster-role")));
@@ -81,15 +82,18 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
      */
     @Override
     public ReplicationStatus status() {
-        long toLoad = offsetToLoad;
-        if (toLoad > 0) {
-            return new ReplicationStatus(toLoad, replication.linkDownMs(), true, replication.linked());
+        Loading.FileFacts file = toLoad;
+        if (file.offset() > 0) {
+            return new ReplicationStatus(
+                    file.offset(), HistoryIds.epochOf(file.id()), replication.linkDownMs(), true, replication.linked(), null);
         }
+        // a later history begins at the end of the earlier one, so the offset has to be read second
+        long epoch = HistoryIds.epochOf(replication.history().ids().id());
         long offset = obsolete.claim(replication.offset());
         return turns.get() > 0
-                ? new ReplicationStatus(offset, Long.MAX_VALUE, replication.synced(), false)
+                ? new ReplicationStatus(offset, epoch, Long.MAX_VALUE, replication.synced(), false, null)
                 : new ReplicationStatus(
-                        offset, replication.linkDownMs(), replication.synced(), replication.linked(),
+                        offset, epoch, replication.linkDownMs(), replication.synced(), replication.linked(),
                         replication.isReplica() ? replication.counted() : null);
     }
 
@@ -113,13 +117,18 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     }
 
     @Override
-    public void promote(Runnable done) {
+    public void promote(long epoch, Runnable done) {
         condition.delays().promoting(true);
         roles.execute(() -> {
             obsolete.confirmed();
-            replication.lead();
+            replication.lead(epoch);
             done.run();
         });
+    }
+
+    @Override
+    public void reelected(long epoch) {
+        roles.execute(() -> replication.dataset().reelected(epoch));
     }
 
     @Override
@@ -224,14 +233,14 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         if (file.obsolete()) {
             obsolete.loaded();
         }
-        offsetToLoad = file.offset();
+        toLoad = file;
         replicas.refuseSyncs(!file.whole());
         return !file.whole();
     }
 
     /** The node's file was loaded. From now on {@code replication} itself knows the offset. */
     public void loaded() {
-        offsetToLoad = 0;
+        toLoad = Loading.FileFacts.NONE;
     }
 
     @Override

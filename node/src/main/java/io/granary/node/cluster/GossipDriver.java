@@ -429,7 +429,8 @@ public final class GossipDriver {
             case Output.Save save -> store.save(save, this::saved);
             case Output.Publish(ClusterView view) -> shown.publish(view, replication);
             case Output.DropKeys(int[] slots) -> shown.drop(slots);
-            case Output.Promote _ -> shown.promote(replication);
+            case Output.Promote(long epoch) -> shown.promote(epoch, replication);
+            case Output.Reelected(long epoch) -> replication.reelected(epoch);
             case Output.Follow(NodeId primary, String host, int port) -> replication.follow(primary, host, port);
             case Output.PauseWrites(long forMs) -> replication.pauseWrites(forMs, this::paused);
             case Output.ResumeWrites _ -> replication.resumeWrites();

@@ -129,9 +129,9 @@ final class PublishedView {
     }
 
     /** Promotes this node. Views that are published meanwhile are shown when the promotion is complete. */
-    void promote(ReplicationOrders replication) {
+    void promote(long epoch, ReplicationOrders replication) {
         promotions++;
-        replication.promote(() -> later.run(() -> {
+        replication.promote(epoch, () -> later.run(() -> {
             promotions--;
             publish(latest, replication);
             if (promotions == 0) {

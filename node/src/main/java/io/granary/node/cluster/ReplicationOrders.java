@@ -15,7 +15,10 @@ interface ReplicationOrders {
      * Makes this node a primary, after earlier orders and before later ones. {@code done} is called when that is complete, on any
      * thread.
      */
-    void promote(Runnable done);
+    void promote(long epoch, Runnable done);
+
+    /** This primary has been elected anew, against a replica that may have begun a history of its own. */
+    default void reelected(long epoch) {}
 
     /** Called after a promotion, when clients see this node as a primary. */
     default void promoted() {}

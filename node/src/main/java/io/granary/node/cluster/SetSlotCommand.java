@@ -25,6 +25,7 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.keyspace.StripeLock;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -216,7 +217,7 @@ final class SetSlotCommand implements AutoCloseable {
     private static void answer(BlockedClient client, Output.Answer answer) {
         client.answer(reply -> {
             if (answer.error() == null) {
-                reply.status(answer.text());
+                reply.status(Objects.requireNonNull(answer.text()));
             } else {
                 reply.error(answer.error());
             }

@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +27,7 @@ public final class Dataset {
     private final ReplicationLog history;
     private final NodeCondition condition;
     private final ObsoleteFiles files;
-    private final Supplier<String> ids;
+    private final HistoryIds ids;
     private final Clock clock;
     private final NodeLog log;
     private final List<Consumer<String>> onHistoryChange = new CopyOnWriteArrayList<>();
@@ -41,9 +40,8 @@ public final class Dataset {
      */
     private @Nullable ReplicationPoint begunAt;
 
-    /** @param ids random names for histories, 40 hexadecimal digits each */
     Dataset(
-            Keyspace keyspace, ReplicationLog history, NodeCondition condition, ObsoleteFiles files, Supplier<String> ids,
+            Keyspace keyspace, ReplicationLog history, NodeCondition condition, ObsoleteFiles files, HistoryIds ids,
             Clock clock, NodeLog log) {
         this.keyspace = keyspace;
         this.history = history;
@@ -114,7 +112,7 @@ public final class Dataset {
         if (replica) {
             select(point.database());
         } else {
-            history.lead(ids.get());
+            history.lead(ids.after(point.id()));
             begunAt = point;
         }
         synced = true;
@@ -142,10 +140,10 @@ public final class Dataset {
         return unchanged;
     }
 
-    /** The node becomes a primary and continues the history under a new ID. Call {@link #tellOfNewName} afterwards. */
-    void promoted() {
+    /** The node leads from this config epoch on, and continues the history under a new ID. Call {@link #tellOfNewName} afterwards. */
+    void promoted(long epoch) {
         if (history.hasHistory()) {
-            history.lead(ids.get());
+            history.lead(ids.inEpoch(epoch));
         }
         condition.emptied(false);
     }
@@ -263,6 +261,20 @@ public final class Dataset {
         } finally {
             keyspace.unlockAll();
         }
+    }
+
+    /** This primary has been elected anew. Its history has to count as later than that of the replica that was voted for. */
+    public void reelected(long epoch) {
+        keyspace.lockAll();
+        try {
+            if (condition.replica() || !history.hasHistory()) {
+                return;
+            }
+            history.rename(ids.inEpoch(epoch));
+        } finally {
+            keyspace.unlockAll();
+        }
+        tell("this node has been elected anew, and the history has a new name");
     }
 
     /** Gives the history a new ID, so that no replica can continue with it. */

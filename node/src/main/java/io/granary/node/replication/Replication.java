@@ -2,6 +2,7 @@ package io.granary.node.replication;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.gossip.CountedReplicas;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
 import io.granary.node.fault.Faults;
@@ -70,10 +71,10 @@ public final class Replication implements AutoCloseable {
     private volatile @Nullable HandOver handOver;
     private final PrimaryContact contact;
 
-    /** @param ids random names for histories and sessions, 40 hexadecimal digits each */
+    /** @param ids also gives the random names of sessions */
     public Replication(
             ReplicationLog history, Keyspace keyspace, NodeCondition condition,
-            PrimaryConnector connector, Loading loading, ObsoleteFiles files, Supplier<String> ids, Clock clock, NodeLog log,
+            PrimaryConnector connector, Loading loading, ObsoleteFiles files, HistoryIds ids, Clock clock, NodeLog log,
             Faults faults, Configuration configuration) {
         this.keyspace = keyspace;
         this.condition = condition;
@@ -380,6 +381,11 @@ public final class Replication implements AutoCloseable {
 
     /** Makes this node a primary. It continues the history under a new ID. For the calling thread see {@link #follow}. */
     public void lead() {
+        lead(ReplicationStatus.NO_EPOCH);
+    }
+
+    /** As {@link #lead()}, for the winner of the election in this epoch. */
+    public void lead(long epoch) {
         keyspace.lockAll();
         try {
             synchronized (this) {
@@ -391,7 +397,7 @@ public final class Replication implements AutoCloseable {
                 handOver = null;
                 state = ReplicationState.LEADING;
                 settings.follows(state);
-                dataset.promoted();
+                dataset.promoted(epoch);
                 contact.end();
                 condition.replica(false);
                 refresh();

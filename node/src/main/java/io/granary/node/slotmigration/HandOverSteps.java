@@ -9,6 +9,7 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.cluster.ClusterServices;
 import io.granary.slots.SlotSet;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,7 +96,7 @@ final class HandOverSteps {
         if (answer.error() != null) {
             throw new Refused(answer.error());
         }
-        return answer.text();
+        return Objects.requireNonNull(answer.text());
     }
 
     // ---- the view

@@ -78,7 +78,8 @@ public final class Loading implements ObsoleteFiles.Files {
         } catch (IOException _) {
             // the attempt to load the file will show the reason
         }
-        return FileFacts.of(complete.isSet(bytes, point), obsolete.isSet(bytes, point), point == null ? 0 : point.offset());
+        return FileFacts.of(complete.isSet(bytes, point), obsolete.isSet(bytes, point), point == null ? 0 : point.offset(),
+                point == null ? null : point.id());
     }
 
     /** The replication ID and offset in the file; null if there are none. */
@@ -108,15 +109,16 @@ public final class Loading implements ObsoleteFiles.Files {
      * @param whole whether the file contains all acknowledged writes
      * @param obsolete whether a full sync had already replaced these data: see {@link ObsoleteFiles}
      * @param offset the replication offset that the node may claim; 0 if it is not known
+     * @param id the replication ID that belongs to this offset; null if it is not known
      */
-    public record FileFacts(boolean whole, boolean obsolete, long offset) {
+    public record FileFacts(boolean whole, boolean obsolete, long offset, @Nullable String id) {
 
         /** Nothing is known, or there is no file. */
-        public static final FileFacts NONE = new FileFacts(false, false, 0);
+        public static final FileFacts NONE = new FileFacts(false, false, 0, null);
 
         /** The facts about a file whose log ends at an offset. */
-        public static FileFacts of(boolean whole, boolean obsolete, long offset) {
-            return new FileFacts(whole && !obsolete, obsolete, obsolete ? Math.min(ObsoleteFiles.CLAIM, offset) : offset);
+        public static FileFacts of(boolean whole, boolean obsolete, long offset, @Nullable String id) {
+            return new FileFacts(whole && !obsolete, obsolete, obsolete ? Math.min(ObsoleteFiles.CLAIM, offset) : offset, id);
         }
     }
 

@@ -14,7 +14,7 @@ class LoneReplication implements ReplicationOrders {
     }
 
     @Override
-    public void promote(Runnable done) {
+    public void promote(long epoch, Runnable done) {
         done.run();
     }
 

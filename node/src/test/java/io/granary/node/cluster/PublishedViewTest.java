@@ -27,7 +27,7 @@ class PublishedViewTest {
             new PublishedView(dropped::add, (task, delayMs) -> delayed.add(new Delayed(task, delayMs)), Clock.SYSTEM);
     private final ReplicationOrders replication = new LoneReplication() {
         @Override
-        public void promote(Runnable done) {
+        public void promote(long epoch, Runnable done) {
             promotions.add(done);
         }
     };
@@ -47,7 +47,7 @@ class PublishedViewTest {
         ClusterView before = view();
         ClusterView after = view();
         shown.publish(before, replication);
-        shown.promote(replication);
+        shown.promote(1, replication);
         shown.publish(after, replication);
         shown.drop(new int[] {1});
         assertThat(shown.view()).isSameAs(before);

@@ -2,6 +2,7 @@ package io.granary.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.ReplicationStatus;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.log.NodeLog;
 import io.granary.node.snapshot.ObsoleteFiles;
@@ -35,7 +36,8 @@ class DatasetTest {
     private final List<String> told = new ArrayList<>();
     private int names;
     private final Dataset dataset =
-            new Dataset(keyspace, history, condition, new ObsoleteFiles(NodeLog.silent()), this::name, Clock.SYSTEM, NodeLog.silent());
+            new Dataset(keyspace, history, condition, new ObsoleteFiles(NodeLog.silent()),
+                    new HistoryIds(this::name, () -> ReplicationStatus.NO_EPOCH), Clock.SYSTEM, NodeLog.silent());
 
     /** A new replication ID: c000..., c111... and so on. */
     private String name() {
@@ -120,7 +122,7 @@ class DatasetTest {
         dataset.restore(FILE, false);
         write();
         dataset.demoted();
-        dataset.promoted();
+        dataset.promoted(ReplicationStatus.NO_EPOCH);
         assertThat(dataset.demoted()).isFalse();
         assertThat(history.ids().id()).isEqualTo(given(1));
     }
@@ -135,7 +137,7 @@ class DatasetTest {
     @Test
     void aPromotionGivesTheHistoryANewNameAndKeepsTheOldOne() {
         dataset.restore(FILE, true);
-        dataset.promoted();
+        dataset.promoted(ReplicationStatus.NO_EPOCH);
         assertThat(history.ids()).isEqualTo(ReplicationIds.of(FILE.id()).renamed(given(0), 1000));
         assertThat(history.active()).isTrue();
         dataset.tellOfNewName();
@@ -143,8 +145,20 @@ class DatasetTest {
     }
 
     @Test
+    void eachElectionBeginsAHistoryInItsEpoch() {
+        dataset.restore(FILE, true);
+        dataset.promoted(5);
+        String promoted = history.ids().id();
+        assertThat(HistoryIds.epochOf(promoted)).isEqualTo(5);
+        dataset.reelected(9);
+        assertThat(HistoryIds.epochOf(history.ids().id())).isEqualTo(9);
+        assertThat(history.ids().continues(promoted, history.offset() + 1)).isTrue();
+        assertThat(told).hasSize(1);
+    }
+
+    @Test
     void aPromotionWithoutHistoryIsNothingToTellOf() {
-        dataset.promoted();
+        dataset.promoted(ReplicationStatus.NO_EPOCH);
         dataset.tellOfNewName();
         assertThat(history.ids()).isEqualTo(ReplicationIds.of(OWN));
         assertThat(told).isEmpty();
@@ -161,7 +175,7 @@ class DatasetTest {
         assertThat(history.ids()).isEqualTo(ReplicationIds.of(given(0)));
         assertThat(history.hasHistory()).isFalse();
         assertThat(told).containsExactly("all data of this node make room for its master's");
-        dataset.promoted();
+        dataset.promoted(ReplicationStatus.NO_EPOCH);
         assertThat(dataset.present()).isTrue();
     }
 

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 class FoundFileTest {
 
     private static final ReplicationPoint POINT = new ReplicationPoint("0123456789".repeat(4), 1234, 0);
-    private static final Loading.FileFacts WHOLE = new Loading.FileFacts(true, false, POINT.offset());
-    private static final Loading.FileFacts OLD = new Loading.FileFacts(false, false, POINT.offset());
+    private static final Loading.FileFacts WHOLE = new Loading.FileFacts(true, false, POINT.offset(), POINT.id());
+    private static final Loading.FileFacts OLD = new Loading.FileFacts(false, false, POINT.offset(), POINT.id());
 
     @TempDir
     private Path folder;
@@ -83,7 +83,7 @@ class FoundFileTest {
         persistence.saves().saveHere();
         assertThat(found()).isEqualTo(Loading.FileFacts.NONE);
         persistence.saves().saveAtTheEnd();
-        assertThat(found()).isEqualTo(new Loading.FileFacts(true, false, 0));
+        assertThat(found()).isEqualTo(new Loading.FileFacts(true, false, 0, null));
     }
 
     @Test
@@ -91,12 +91,12 @@ class FoundFileTest {
         persistence.saves().saveAtTheEnd();
         persistence.loading().mark(true);
         assertThat(persistence.loading().isObsolete()).isTrue();
-        assertThat(found()).isEqualTo(new Loading.FileFacts(false, true, ObsoleteFiles.CLAIM));
+        assertThat(found()).isEqualTo(new Loading.FileFacts(false, true, ObsoleteFiles.CLAIM, POINT.id()));
         persistence.loading().mark(false);
         assertThat(found()).isEqualTo(WHOLE);
         persistence.loading().mark(true);
         point = new ReplicationPoint(POINT.id(), POINT.offset() + 1, 0);
         persistence.saves().saveHere();
-        assertThat(found()).isEqualTo(new Loading.FileFacts(false, false, POINT.offset() + 1));
+        assertThat(found()).isEqualTo(new Loading.FileFacts(false, false, POINT.offset() + 1, POINT.id()));
     }
 }

@@ -4,11 +4,9 @@ import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Finds the last position in the replication log that an incremental file contains. It reads the file from its end, in pieces, until it
- * finds a line with a position.
- */
+/** Finds the last position in the replication log that an incremental file contains, without loading the file. */
 public final class IncrementTail {
 
     /** The file contains no position. */
@@ -18,7 +16,7 @@ public final class IncrementTail {
 
     private IncrementTail() {}
 
-    /** The offset at the end of the last complete batch, or {@link #UNKNOWN}. */
+    /** The offset at the end of the last complete batch, or {@link #UNKNOWN}. Reads the file from its end, in pieces. */
     public static long offset(Disk disk, Path file) throws IOException {
         return offset(disk, file, PIECE_BYTES);
     }
@@ -46,6 +44,38 @@ public final class IncrementTail {
             }
         }
         return UNKNOWN;
+    }
+
+    /** The last replication ID; null if the file has none. Reads the line before each batch, because a value may look like such a line. */
+    public static @Nullable String historyId(Disk disk, Path file) throws IOException {
+        return historyId(disk, file, PIECE_BYTES);
+    }
+
+    /** As the other method, in pieces of this length. */
+    static @Nullable String historyId(Disk disk, Path file, int pieceBytes) throws IOException {
+        String id = null;
+        long size = disk.size(file);
+        long start = 0;
+        while (start < size) {
+            ByteBuffer piece = ByteBuffer.wrap(disk.read(file, start, pieceBytes + Annotation.HISTORY_BYTES));
+            long at = 0;
+            while (at < pieceBytes) {
+                long left = piece.limit() - at;
+                Annotation.Log log = left < Annotation.LOG_BYTES ? null : Annotation.readLog(piece, (int) at);
+                Annotation.History history =
+                        log != null || left < Annotation.HISTORY_BYTES ? null : Annotation.readHistory(piece, (int) at);
+                if (log != null) {
+                    at += Annotation.LOG_BYTES + log.length();
+                } else if (history != null) {
+                    at += Annotation.HISTORY_BYTES;
+                    id = history.id();
+                } else {
+                    return id;
+                }
+            }
+            start += at;
+        }
+        return id;
     }
 
     /**

@@ -34,6 +34,23 @@ class IncrementTailTest {
     }
 
     @Test
+    void theLastIdIsFoundAndNoValueIsTakenForOne() throws IOException {
+        ByteArrayOutputStream content = new ByteArrayOutputStream();
+        IncrementWriter writer = new IncrementWriter(Channels.newChannel(content), 0);
+        writer.begin("1".repeat(40), 0);
+        writer.log(List.of(ByteBuffer.wrap(PING.getBytes(US_ASCII))), PING.length(), 1_700_000_000);
+        writer.history("2".repeat(40));
+        writer.log(List.of(ByteBuffer.wrap(PING.getBytes(US_ASCII))), 2L * PING.length(), 1_700_000_001);
+        String value = "\r\n" + new String(Annotation.history("3".repeat(40), 0), US_ASCII);
+        writer.commands(ByteBuffer.wrap(("*2\r\n$4\r\nECHO\r\n$" + value.length() + "\r\n" + value + "\r\n").getBytes(US_ASCII)));
+        Path file = Files.write(folder.resolve("file"), content.toByteArray());
+        for (int pieceBytes = 1; pieceBytes <= content.size(); pieceBytes++) {
+            assertThat(IncrementTail.historyId(new FileDisk(), file, pieceBytes)).as("pieces of %d", pieceBytes).isEqualTo("2".repeat(40));
+        }
+        assertThat(IncrementTail.historyId(new FileDisk(), Files.writeString(file, PING))).isNull();
+    }
+
+    @Test
     void theLastWholeBatchTellsTheOffset() throws IOException {
         ByteArrayOutputStream file = new ByteArrayOutputStream();
         IncrementWriter writer = new IncrementWriter(Channels.newChannel(file), 0);
