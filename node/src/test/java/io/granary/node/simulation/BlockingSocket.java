@@ -1,5 +1,7 @@
 package io.granary.node.simulation;
 
+import static org.awaitility.Awaitility.await;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -12,10 +14,12 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 
-/** A {@link java.net.Socket} on the simulated network. Of its options, only the timeout has an effect. */
+/** A {@link java.net.Socket} or {@link java.net.ServerSocket} on the simulated network. Of its options, only the timeout has an effect. */
 final class BlockingSocket extends SocketImpl {
 
     private TcpSocket socket;
+    /** Null unless this socket listens. */
+    private TcpListener listener;
     private int timeoutMs;
 
     @Override
@@ -35,6 +39,9 @@ final class BlockingSocket extends SocketImpl {
 
     @Override
     protected void connect(SocketAddress target, int connectMs) throws IOException {
+        if (localport != 0) {
+            throw unsupported("a client with a port of its choice");
+        }
         address = ((InetSocketAddress) target).getAddress();
         port = ((InetSocketAddress) target).getPort();
         socket.connect(port);
@@ -43,12 +50,17 @@ final class BlockingSocket extends SocketImpl {
         socket.finishConnect();
     }
 
+    private Endpoint endpoint() {
+        return listener == null ? socket : listener;
+    }
+
     private void await(int operation, int mostMs) throws IOException {
-        if (!socket.signal.await(() -> (socket.readyOperations() & operation) != 0, mostMs)) {
+        Endpoint endpoint = endpoint();
+        if (!endpoint.signal.await(() -> endpoint.closed || (endpoint.readyOperations() & operation) != 0, mostMs)) {
             throw Thread.currentThread().isInterrupted() ? new SocketException("Closed by interrupt")
                     : new SocketTimeoutException(operation == SelectionKey.OP_CONNECT ? "Connect timed out" : "Read timed out");
         }
-        if (socket.closed) {
+        if (endpoint.closed) {
             throw new SocketException("Socket closed");
         }
     }
@@ -104,7 +116,7 @@ final class BlockingSocket extends SocketImpl {
 
     @Override
     protected void close() {
-        socket.close();
+        endpoint().close();
     }
 
     @Override
@@ -124,28 +136,35 @@ final class BlockingSocket extends SocketImpl {
     }
 
     @Override
-    protected void bind(InetAddress host, int wanted) throws IOException {
-        if (wanted != 0) {
-            throw unsupported();
-        }
+    protected void bind(InetAddress host, int wanted) {
+        localport = wanted;
     }
 
     @Override
     protected void listen(int backlog) throws IOException {
-        throw unsupported();
+        socket.close();
+        listener = new TcpListener(socket.network, socket.host);
+        listener.bind(localport);
+        address = InetAddress.getLoopbackAddress();
+        localport = listener.port;
     }
 
     @Override
     protected void accept(SocketImpl connection) throws IOException {
-        throw unsupported();
+        await(SelectionKey.OP_ACCEPT, timeoutMs);
+        BlockingSocket accepted = (BlockingSocket) connection;
+        accepted.socket = listener.accept();
+        accepted.address = address;
+        accepted.localport = localport;
+        accepted.port = accepted.socket.remotePort();
     }
 
     @Override
     protected void sendUrgentData(int data) throws IOException {
-        throw unsupported();
+        throw unsupported("urgent data");
     }
 
-    private static SocketException unsupported() {
-        return new SocketException("a blocking socket of the simulated network can only be an ordinary client");
+    private static SocketException unsupported(String what) {
+        return new SocketException("the simulated network does not have " + what);
     }
 }

@@ -13,6 +13,7 @@ import java.io.UncheckedIOException;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -65,6 +66,7 @@ public final class Player {
         System.setErr(System.out);
         new Patience().beforeAll(null);
         Socket.setSocketImplFactory(BlockingSocket::new);
+        ServerSocket.setSocketFactory(BlockingSocket::new);
         Thread.ofPlatform().daemon().name("watchdog").start(Player::watch);
         while (true) {
             Play play;
