@@ -138,7 +138,7 @@
 
   <profiles>
     <profile>
-      <!-- The tiers of tests; a build without tests has no such jar. -->
+      <!-- The tiers of tests, and the simulator; a build without tests has no such jars. -->
       <id>tests</id>
       <activation>
         <property><name>!maven.test.skip</name></property>
@@ -147,6 +147,13 @@
         <dependency>
           <groupId>io.granary</groupId>
           <artifactId>slots</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.granary</groupId>
+          <artifactId>node</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>
           <scope>test</scope>

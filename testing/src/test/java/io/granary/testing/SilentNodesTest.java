@@ -5,60 +5,70 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.util.SafeEncoder;
 
-/** What an application sees of nodes that are paused or cut off, with the short node timeout that a test cluster has by default. */
+/** What an application sees of nodes that are paused or cut off, and of timeouts that a test lets end early. */
 @Tag("system")
-@GranaryTest
 class SilentNodesTest {
+
+    private static final String[] TWENTY_MINUTES = {"--cluster-node-timeout", "1200000"};
+    private static final Duration HOUR = Duration.ofHours(1);
 
     private static Jedis direct(EmbeddedNode node) {
         return new Jedis("127.0.0.1", node.port(), (int) TestCluster.TIMEOUT.toMillis());
     }
 
-    @Test
-    void aPrimaryThatIsCutOffStopsAcceptingWrites(TestCluster cluster) {
-        EmbeddedNode primary = cluster.primaryOf("cart:42");
-        EmbeddedNode replica = cluster.replicasOf(primary).getFirst();
+    @Simulated
+    void aPrimaryThatIsCutOffStopsAcceptingWrites() {
+        try (TestCluster cluster = TestCluster.start(3, 1)) {
+            EmbeddedNode primary = cluster.primaryOf("cart:42");
+            EmbeddedNode replica = cluster.replicasOf(primary).getFirst();
 
-        cluster.isolate(primary);
+            cluster.isolate(primary);
 
-        await().atMost(TestCluster.TIMEOUT).until(() -> replica.view().myself().isPrimary());
-        try (Jedis minority = direct(primary)) {
-            assertThatThrownBy(() -> minority.set("cart:42", "lost")).hasMessageStartingWith("CLUSTERDOWN");
-        }
-        try (Jedis majority = direct(replica)) {
-            await().atMost(TestCluster.TIMEOUT).ignoreExceptions().until(() -> "OK".equals(majority.set("cart:42", "kept")));
-        }
-
-        cluster.heal();
-        await().atMost(TestCluster.TIMEOUT).until(() -> cluster.replicasOf(replica).contains(primary) && primary.isInSync());
-        try (Jedis owner = direct(replica)) {
-            assertThat(owner.get("cart:42")).isEqualTo("kept");
-        }
-    }
-
-    @Test
-    void aPausedNodeDoesNotAnswer(TestCluster cluster) {
-        EmbeddedNode primary = cluster.primaryOf("cart:42");
-
-        cluster.pause(primary);
-
-        assertThatThrownBy(() -> {
-            try (Jedis waiting = new Jedis("127.0.0.1", primary.port(), 200)) {
-                waiting.ping();
+            await().atMost(TestCluster.TIMEOUT).until(() -> replica.view().myself().isPrimary());
+            try (Jedis minority = direct(primary)) {
+                assertThatThrownBy(() -> minority.set("cart:42", "lost")).hasMessageStartingWith("CLUSTERDOWN");
             }
-        }).hasMessageContaining("timed out");
-        cluster.awaitOk();
-        assertThat(cluster.primaryOf("cart:42")).isNotSameAs(primary);
+            try (Jedis majority = direct(replica)) {
+                await().atMost(TestCluster.TIMEOUT).ignoreExceptions().until(() -> "OK".equals(majority.set("cart:42", "kept")));
+            }
+
+            cluster.heal();
+            await().atMost(TestCluster.TIMEOUT).until(() -> cluster.replicasOf(replica).contains(primary) && primary.isInSync());
+            try (Jedis owner = direct(replica)) {
+                assertThat(owner.get("cart:42")).isEqualTo("kept");
+            }
+        }
     }
 
     @Test
+    void aPausedNodeDoesNotAnswer() {
+        try (TestCluster cluster = TestCluster.start(3, 1)) {
+            EmbeddedNode primary = cluster.primaryOf("cart:42");
+
+            cluster.pause(primary);
+
+            assertThatThrownBy(() -> {
+                try (Jedis waiting = new Jedis("127.0.0.1", primary.port(), 200)) {
+                    waiting.ping();
+                }
+            }).hasMessageContaining("timed out");
+            cluster.awaitOk();
+            assertThat(cluster.primaryOf("cart:42")).isNotSameAs(primary);
+        }
+    }
+
+    @Simulated
     void aSlotMovesAlthoughItsTargetWasSilent() {
         try (TestCluster cluster = TestCluster.start(2, 0, "--cluster-node-timeout", "600000", "--repl-timeout", "1")) {
             EmbeddedNode source = cluster.primaryOf("cart:42");
@@ -80,5 +90,38 @@ class SilentNodesTest {
 
     private static String moves(Jedis node) {
         return SafeEncoder.encodeObject(node.sendCommand(Protocol.Command.CLUSTER, "GETSLOTMIGRATIONS")).toString();
+    }
+
+    @Simulated
+    void aSilentPrimaryIsReplaced() {
+        try (TestCluster cluster = TestCluster.start(3, 1, TWENTY_MINUTES)) {
+            EmbeddedNode primary = cluster.primaryOf("cart:42");
+            EmbeddedNode replica = cluster.replicasOf(primary).getFirst();
+            cluster.pause(primary);
+
+            cluster.clock().advanceTimeouts(HOUR);
+            cluster.awaitOk();
+
+            assertThat(cluster.primaryOf("cart:42")).isSameAs(replica);
+        }
+    }
+
+    @Simulated
+    void aBlockedClientGetsNothingAfterItsTimeout() {
+        try (TestCluster cluster = TestCluster.start(3, 1, TWENTY_MINUTES)) {
+            EmbeddedNode primary = cluster.primaryOf("queue");
+            CompletableFuture<List<String>> job = CompletableFuture.supplyAsync(() -> {
+                try (Jedis worker = new Jedis("127.0.0.1", primary.port(), 60_000)) {
+                    return worker.blpop(1800, "queue");
+                }
+            });
+            try (Jedis operator = new Jedis("127.0.0.1", primary.port())) {
+                TestCluster.await(() -> operator.info("clients").contains("blocked_clients:1"), "no client is blocked");
+            }
+
+            cluster.clock().advanceTimeouts(HOUR);
+
+            assertThat(job.orTimeout(30, TimeUnit.SECONDS).join()).isNull();
+        }
     }
 }

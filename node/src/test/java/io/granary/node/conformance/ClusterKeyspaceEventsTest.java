@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.transcript.Connection;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +52,7 @@ class ClusterKeyspaceEventsTest {
         return events;
     }
 
-    @Test
+    @Simulated
     void eachEventReachesASubscriberOfAnyNodeOnce() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, EVENTS);
                 Wire everything = Wire.to(cluster.node(0).port()); Wire atReplica = Wire.to(cluster.node(3).port())) {

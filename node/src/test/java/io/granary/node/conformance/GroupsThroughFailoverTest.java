@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.gossip.NodeId;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import java.nio.charset.StandardCharsets;
@@ -16,32 +17,29 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /** Eight consumers of a group read some streams. Meanwhile slots move, one consumer fails, and a primary fails. */
-@Tag("soak")
-@Tag("seeded")
 class GroupsThroughFailoverTest {
 
     private static final int STREAMS = 4;
     private static final int CONSUMERS = 8;
     private static final int PRODUCERS = 4;
+    private static final long REST_NANOS = 2_000_000;
     private static final int ENTRIES = 300;
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     /** As with Redis, the replica may lack an XACK that came so shortly before the failure of its primary. */
     private static final long UNREPLICATED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final long seed = Long.getLong("granary.seed", 1);
-    private final Random random = new Random(seed);
     private final List<ClusterClient> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
 
@@ -84,6 +82,7 @@ class GroupsThroughFailoverTest {
                     due.put(entry, stream);
                 }
             }
+            LockSupport.parkNanos(REST_NANOS);
         }
     }
 
@@ -138,7 +137,7 @@ class GroupsThroughFailoverTest {
 
     /** Moves the slot of a stream from its primary to another one. */
     private void moveSlot(EmbeddedCluster cluster) {
-        int slot = slot(stream(random.nextInt(STREAMS)));
+        int slot = slot(stream(ThreadLocalRandom.current().nextInt(STREAMS)));
         EmbeddedNode any = running(cluster, null, true);
         NodeId source = any.view().owner(slot).id();
         NodeId target = running(cluster, source, true).id();
@@ -149,7 +148,8 @@ class GroupsThroughFailoverTest {
         await().atMost(PATIENCE).until(() -> any.view().owner(slot).id().equals(target));
     }
 
-    @Test
+    @Simulated
+    @Tag("soak")
     void eachEntryIsAcknowledgedOnceOrDeliveredAgain() throws InterruptedException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "3000")) {
             try (ClusterClient admin = new ClusterClient(cluster)) {
@@ -185,10 +185,9 @@ class GroupsThroughFailoverTest {
             awaitAcknowledged(acknowledged.size() + ENTRIES);
             producing = false;
 
-            await().atMost(PATIENCE).untilAsserted(
-                    () -> assertThat(due.keySet()).as("seed %d", seed).isSubsetOf(acknowledged.keySet()));
+            await().atMost(PATIENCE).untilAsserted(() -> assertThat(due.keySet()).isSubsetOf(acknowledged.keySet()));
             assertThat(lost).isNotEmpty();
-            assertThat(acknowledgedAgain(Set.copyOf(ofVictim), diedNanos, goneNanos)).as("seed %d", seed).isEmpty();
+            assertThat(acknowledgedAgain(Set.copyOf(ofVictim), diedNanos, goneNanos)).isEmpty();
             clients.forEach(ClusterClient::close);
             for (Thread thread : threads) {
                 assertThat(thread.join(PATIENCE)).isTrue();

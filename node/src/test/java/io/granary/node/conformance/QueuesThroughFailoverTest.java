@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.gossip.NodeId;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.Slot;
 import java.io.Closeable;
 import java.io.IOException;
@@ -14,31 +15,28 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /** Job queues: many clients wait for elements of lists. Meanwhile slots move, and a primary fails. */
-@Tag("soak")
-@Tag("seeded")
 class QueuesThroughFailoverTest {
 
     private static final int WORKERS = 1000;
     private static final int QUEUES = 100;
     private static final int PRODUCERS = 4;
+    private static final long REST_NANOS = 2_000_000;
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     /** As with Redis, the replica may lack a push or pop that came so shortly before the failure of its primary. */
     private static final long UNREPLICATED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final long seed = Long.getLong("granary.seed", 1);
-    private final Random random = new Random(seed);
     private final List<QueueWorker> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     /** For each element: when the producer got the acknowledgement, when the element was first delivered, and how often. */
@@ -54,13 +52,13 @@ class QueuesThroughFailoverTest {
     }
 
     private void produce(QueueWorker client, int producer) {
-        Random queues = new Random(seed + producer);
         for (int i = 0; producing.get(); i++) {
-            int queue = queues.nextInt(QUEUES);
+            int queue = ThreadLocalRandom.current().nextInt(QUEUES);
             String element = queue + ":" + producer + ":" + i;
             if (client.add("queue:" + queue, element)) {
                 added.put(element, System.nanoTime());
             }
+            LockSupport.parkNanos(REST_NANOS);
         }
     }
 
@@ -75,7 +73,7 @@ class QueuesThroughFailoverTest {
 
     /** Moves the slot of a queue from its primary to another one, as soon as both know each other's roles. */
     private void moveSlot(EmbeddedCluster cluster) {
-        int slot = slot(random.nextInt(QUEUES));
+        int slot = slot(ThreadLocalRandom.current().nextInt(QUEUES));
         EmbeddedNode from = first(cluster, node -> node.view().isMine(slot));
         EmbeddedNode to = first(cluster, node -> node != from && node.view().myself().isPrimary() && from.view().node(node.id()).isPrimary());
         try (Wire operator = Wire.to(from.port())) {
@@ -91,7 +89,8 @@ class QueuesThroughFailoverTest {
                 Optional::isPresent).orElseThrow();
     }
 
-    @Test
+    @Simulated
+    @Tag("soak")
     void elementsAreDeliveredOnce() throws InterruptedException, IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "3000");
                 Closeable _ = () -> clients.forEach(QueueWorker::close)) {
@@ -107,7 +106,7 @@ class QueuesThroughFailoverTest {
                 moveSlot(cluster);
             }
             await().atMost(PATIENCE).until(() -> taken.size() > 2000);
-            EmbeddedNode victim = cluster.node(random.nextInt(3));
+            EmbeddedNode victim = cluster.node(ThreadLocalRandom.current().nextInt(3));
             NodeId victimId = victim.id();
             List<Integer> slotsOfVictim = new ArrayList<>();
             for (int slot = 0; slot < Slot.COUNT; slot++) {
@@ -140,7 +139,7 @@ class QueuesThroughFailoverTest {
                         wrong.add(element + " delivered " + (times == null ? 0 : times.get()) + " times");
                     }
                 });
-                assertThat(wrong).as("seed " + seed + ", " + added.size() + " elements").isEmpty();
+                assertThat(wrong).as("%d elements", added.size()).isEmpty();
             });
             clients.forEach(QueueWorker::close);
             for (Thread thread : threads) {

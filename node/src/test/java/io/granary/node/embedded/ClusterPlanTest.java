@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeFlag;
+import io.granary.node.simulation.Simulated;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -41,13 +42,13 @@ class ClusterPlanTest {
         assertThatThrownBy(() -> plan.atPort(55_531)).isInstanceOf(IllegalArgumentException.class).hasMessageContaining("55535");
     }
 
-    @Test
+    @Simulated
     void aPausedNodeIsSilentAndItsReplicaTakesOver() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "1000")) {
             EmbeddedNode primary = cluster.node(0);
             EmbeddedNode replica = cluster.node(3);
 
-            try (var _ = new ShortNodeTimeout(cluster); Socket client = new Socket()) {
+            try (Socket client = new Socket()) {
                 primary.pause();
                 client.connect(new InetSocketAddress(EmbeddedCluster.HOST, primary.port()));
                 client.setSoTimeout(200);

@@ -46,13 +46,11 @@ final class EmbeddedClusterTest {
 
     @Simulated
     void aNodeThatDiesFailsAndIsTakenBack() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(3)) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-node-timeout", "1000")) {
             EmbeddedNode third = cluster.node(2);
             NodeId id = third.id();
-            try (var _ = new ShortNodeTimeout(cluster)) {
-                third.stop();
-                await().until(() -> cluster.node(0).view().node(id).is(NodeFlag.FAIL) && cluster.node(1).view().node(id).is(NodeFlag.FAIL));
-            }
+            third.stop();
+            await().until(() -> cluster.node(0).view().node(id).is(NodeFlag.FAIL) && cluster.node(1).view().node(id).is(NodeFlag.FAIL));
             try (Jedis direct = JedisClients.connection(cluster.node(0).port())) {
                 assertThatThrownBy(() -> direct.get("key")).isInstanceOf(JedisDataException.class)
                         .hasMessageContaining("CLUSTERDOWN The cluster is down");

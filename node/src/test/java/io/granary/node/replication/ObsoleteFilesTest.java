@@ -3,22 +3,17 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A replica that is killed after a full sync, before its new files are complete. */
-@ExtendWith(Patience.class)
-@Tag("system")
 class ObsoleteFilesTest {
 
     private static final int LONG = 100_000;
@@ -33,7 +28,7 @@ class ObsoleteFilesTest {
     }
 
     /** The files of the replica are from its time alone. Their offset is higher than that of the primary, although their data are worthless. */
-    @Test
+    @Simulated
     void itDoesNotReplaceItsPrimaryWithTheDataOfItsOldFiles() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.unformed(2, "--appendonly", "yes", "--cluster-node-timeout", "1000")) {
             EmbeddedNode primary = cluster.node(0);

@@ -13,6 +13,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.process.Shutdown;
+import io.granary.node.simulation.Simulated;
 import io.granary.node.system.Clock;
 import io.granary.node.tls.NodeTls;
 import io.granary.resp.Frame;
@@ -29,41 +30,31 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A cluster gives the slots of a busy primary to the others, but not while a node is down. */
-@Timeout(300)
-@Tag("system")
 class LoadBalancerTest {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int KEYS = 40;
 
-    /** Reads long lists in slots of the first node until it is closed, wherever these slots are. */
+    /** Keeps the owners of some slots of the first node busy until it is closed. */
     private static final class Load implements AutoCloseable {
         private final EmbeddedCluster cluster;
         private final List<String> keys = new ArrayList<>();
         private final Thread thread = Thread.ofPlatform().daemon().unstarted(this::run);
         private volatile boolean ended;
 
-        Load(EmbeddedCluster cluster) throws IOException {
+        Load(EmbeddedCluster cluster) {
             this.cluster = cluster;
             SlotSet slots = owned(cluster, 0);
             for (int i = 0; keys.size() < KEYS; i++) {
                 if (slots.contains(Slot.of(("list:" + i).getBytes(StandardCharsets.US_ASCII)))) {
                     keys.add("list:" + i);
-                }
-            }
-            List<String> push = new ArrayList<>(List.of("RPUSH", ""));
-            IntStream.range(0, 20_000).forEach(i -> push.add(Integer.toString(i)));
-            try (Connection client = Connection.to(cluster.node(0).port())) {
-                for (String key : keys) {
-                    push.set(1, key);
-                    assertThat(client.ask(push.toArray(String[]::new)).isError()).isFalse();
                 }
             }
             thread.start();
@@ -74,10 +65,9 @@ class LoadBalancerTest {
             for (int i = 0; !ended; i++) {
                 int port = cluster.node(0).view().owner(Slot.of(keys.get(i % KEYS).getBytes(StandardCharsets.US_ASCII))).port();
                 // a key that has just moved is answered with a redirect, which costs nothing
-                long start = System.nanoTime();
-                clients.computeIfAbsent(port, Load::connect).ask("LPOS", keys.get(i % KEYS), "none");
-                // the requests take a third of a core, and the balancer relieves a primary that takes more than a tenth
-                LockSupport.parkNanos(2 * (System.nanoTime() - start));
+                occupy(clients.computeIfAbsent(port, Load::connect), keys.get(i % KEYS), "0.01");
+                // the requests take a third of the time, and the balancer relieves a primary that takes more than a tenth
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
             }
             clients.values().forEach(Connection::close);
         }
@@ -94,6 +84,19 @@ class LoadBalancerTest {
         public void close() {
             ended = true;
         }
+    }
+
+    /** The time of a transaction counts as load of its slot. */
+    private static Frame occupy(Connection client, String key, String seconds) {
+        client.ask("MULTI");
+        client.ask("EXISTS", key);
+        client.ask("DEBUG", "SLEEP", seconds);
+        return client.ask("EXEC");
+    }
+
+    private static EmbeddedCluster start(int primaries) {
+        return EmbeddedCluster.startWithReplicas(
+                primaries, 1, "--cluster-balance-period", "200", "--cluster-node-timeout", "5000", "--enable-debug-command", "yes");
     }
 
     private static SlotSet owned(EmbeddedCluster cluster, int node) {
@@ -115,17 +118,17 @@ class LoadBalancerTest {
         }
     }
 
-    @Test
+    @Simulated
+    @Tag("system")
     void aBusyPrimaryGivesSlotsAwayWhileAllNodesRun() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-balance-period", "200", "--repl-diskless-sync-delay", "0",
-                "--cluster-node-timeout", "5000"); Load _ = new Load(cluster)) {
+        try (EmbeddedCluster cluster = start(3); Load _ = new Load(cluster)) {
             int before = owned(cluster, 0).size();
             cluster.node(5).stop();
             await().atMost(PATIENCE).until(() -> cluster.nodes().stream().limit(3).allMatch(node -> node.view().nodes().stream()
                     .anyMatch(each -> each.is(NodeFlag.FAIL) || each.is(NodeFlag.PFAIL))));
             set(cluster, "2000");
             // in this time a cluster without a failure moves slots
-            await().during(Duration.ofSeconds(8)).atMost(PATIENCE).until(() -> exports(cluster) == 0);
+            await().during(Duration.ofSeconds(8)).pollInterval(Duration.ofSeconds(1)).until(() -> exports(cluster) == 0);
 
             cluster.node(5).start();
             await().atMost(PATIENCE).until(() -> owned(cluster, 0).size() < before);
@@ -136,7 +139,7 @@ class LoadBalancerTest {
         }
     }
 
-    @Test
+    @Simulated
     void aBugIsReportedAndTheNextTurnStillComes() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 0)) {
             Configuration configuration = Configuration.of("--cluster-balance-slots-per-hour", "1", "--cluster-balance-period", "200");
@@ -159,8 +162,7 @@ class LoadBalancerTest {
     @Test
     @Tag("soak")
     void theLimitOfAnHourAppliesAcrossFailovers() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
-                2, 1, "--cluster-balance-period", "200", "--repl-diskless-sync-delay", "0"); Load _ = new Load(cluster)) {
+        try (EmbeddedCluster cluster = start(2); Load _ = new Load(cluster)) {
             int before = owned(cluster, 0).size();
             set(cluster, "5");
             await().atMost(PATIENCE).until(() -> owned(cluster, 0).size() == before - 5);
@@ -181,11 +183,10 @@ class LoadBalancerTest {
     }
 
     /** A replica that takes over has counted the reads of its own clients, which are no load of the last second. */
-    @Test
+    @Simulated
     @Tag("soak")
     void aFailoverIsNoLoad() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(
-                3, 1, "--cluster-balance-period", "200", "--repl-diskless-sync-delay", "0")) {
+        try (EmbeddedCluster cluster = start(3)) {
             NodeId measuring = cluster.nodes().stream().limit(3).map(EmbeddedNode::id).min(Comparator.comparing(NodeId::hex)).orElseThrow();
             EmbeddedNode replica = cluster.nodes().stream().skip(3).filter(node -> !node.view().myself().primary().equals(measuring))
                     .max(Comparator.comparing(node -> node.id().hex())).orElseThrow();
@@ -196,7 +197,7 @@ class LoadBalancerTest {
             try (Connection client = Connection.to(replica.port())) {
                 client.ask("READONLY");
                 for (String key : keys) {
-                    assertThat(client.ask("EVAL_RO", "local till = os.clock() + 0.2 while os.clock() < till do end", "1", key).isError()).isFalse();
+                    assertThat(occupy(client, key, "0.2").isError()).isFalse();
                 }
                 set(cluster, "2000");
                 // the load counts from the tenth measurement on

@@ -6,24 +6,19 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.LiveServer.Kind;
-import io.granary.node.conformance.Patience;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.transcript.Connection;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A replica that {@code cluster-write-quorum} does not count, such as a redis-server. */
-@ExtendWith(Patience.class)
-@Tag("system")
 class UncountedReplicaTest {
 
     private static final int WRITES = 21;
     /** A primary checks its replicas every 100 ms. The replica must get writes much faster than that. */
-    private static final long MEDIAN_MS_MAX = 30;
+    private static final long MEDIAN_MS_MAX = 10;
 
-    @Test
+    @Simulated
     void itGetsEachWriteAtOnce() {
         try (LiveServer node = Primaries.start(Kind.GRANARY, "--cluster-enabled", "yes", "--cluster-write-quorum", "majority");
                 Connection client = node.connect()) {

@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FollowClusterTest {
 
     private static final Duration LONG = Duration.ofSeconds(90);
+    private static final Duration POLL = Duration.ofMillis(300);
     private static final String[] SHARED = {"--cluster-shared", "users functions settings", "--enable-debug-command", "yes"};
     private static final String[] CLUSTERED = {"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"};
     private static final int KEYS = 300;
@@ -128,9 +129,9 @@ class FollowClusterTest {
             awaitEqual(source, target);
             try (Writers _ = new Writers(source)) {
                 SlotMoves.move(source.node(0), source.node(1), 0, Slot.COUNT / 2 - 1);
-                await().atMost(LONG).until(() -> links(target).size() == 1);
+                await().atMost(LONG).pollInterval(POLL).until(() -> links(target).size() == 1);
                 move(source, 1, 0);
-                await().atMost(LONG).until(() -> links(target).size() == 2);
+                await().atMost(LONG).pollInterval(POLL).until(() -> links(target).size() == 2);
             }
 
             awaitEqual(source, target);
@@ -375,7 +376,7 @@ class FollowClusterTest {
     /** Waits until the digests of all keys are equal. */
     private static void awaitEqual(EmbeddedCluster source, EmbeddedCluster target) throws IOException {
         try (Connection node = Connection.to(target.node(0).port())) {
-            await().atMost(LONG).untilAsserted(() -> {
+            await().atMost(LONG).pollInterval(POLL).untilAsserted(() -> {
                 Map<String, String> missing = digests(source);
                 Map<String, String> wrong = digests(target);
                 Map<String, String> equal = new TreeMap<>(missing);
