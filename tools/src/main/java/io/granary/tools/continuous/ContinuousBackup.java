@@ -198,9 +198,10 @@ public final class ContinuousBackup {
         requireAnswers(answers);
         awaited.learn(answers);
         long answeredMs = clock.unixMs();
+        Owners owners = Owners.of(answers);
         for (Iterator<MomentInProgress> each = open.iterator(); each.hasNext(); ) {
             MomentInProgress moment = each.next();
-            moment.add(answers, answeredMs - moment.at() * SECOND_MS, last);
+            moment.add(owners, answeredMs - moment.at() * SECOND_MS, last);
             if (moment.isComplete()) {
                 each.remove();
                 last = moment.result();
@@ -290,7 +291,8 @@ public final class ContinuousBackup {
     /** Waits for the next second, or for less as long as something is unsettled. The wall clock may jump meanwhile. */
     private void awaitNext(StopSign stop, Receivers receivers) throws IOException, InterruptedException {
         long nowMs = clock.unixMs();
-        long waitMs = SECOND_MS - nowMs % SECOND_MS;
+        // the next second may have begun while the nodes were answering
+        long waitMs = begun != 0 && nowMs / SECOND_MS > begun ? 0 : SECOND_MS - nowMs % SECOND_MS;
         if (!open.isEmpty() || !receivers.complete() || receivers.anyEnded()) {
             boolean hurry = receivers.complete() && (open.isEmpty() || nowMs / SECOND_MS - open.getFirst().at() < HURRY_SECONDS);
             waitMs = Math.min(waitMs, hurry ? HURRY_MS : WAIT_MS);

@@ -3,11 +3,12 @@ package io.granary.tools.continuous;
 import io.granary.slots.SlotSet;
 import io.granary.tools.continuous.Journal.Succession;
 import io.granary.tools.continuous.Moment.Share;
+import io.granary.tools.continuous.Owners.Claim;
+import io.granary.tools.continuous.Owners.Move;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,19 +16,22 @@ import org.jspecify.annotations.Nullable;
  * while it moves to another primary, and during a failover. No client can write to the slot meanwhile, so the next owner can tell its data
  * at this moment.
  *
- * <p>If the keys of a slot move one by one (CLUSTER SETSLOT), the target has a part of them. It is asked again after the source. So a
- * key that moves in between is in both answers, and not in none.
+ * <p>If the keys of a slot move one by one, the answer of the source counts together with the next answer of the target. So a key that
+ * moves in between is in both answers, and not in none. If the move has ended in between, the new owner has all keys.
  */
 final class MomentInProgress {
 
     private final long at;
     private final List<Share> shares = new ArrayList<>();
     private SlotSet missing = SlotSet.ALL;
-    /** Whether the targets of keys that move one by one were asked after all other nodes, or there are none. */
-    private boolean arrived;
     private long lateMs;
-    /** The nodes that were replicas after this moment. If one of them is a primary later, it has taken over after this moment. */
-    private final Set<String> replicas = new HashSet<>();
+    /** Those of the last answers. */
+    private List<Move> moves = List.of();
+    /**
+     * The nodes that were replicas after this moment, and the slots that their primaries had all the time. If one of them is a primary
+     * later, it has taken over these slots after this moment.
+     */
+    private final Map<String, SlotSet> replicas = new HashMap<>();
 
     MomentInProgress(long at) {
         this.at = at;
@@ -38,7 +42,7 @@ final class MomentInProgress {
     }
 
     boolean isComplete() {
-        return missing.isEmpty() && arrived;
+        return missing.isEmpty();
     }
 
     Moment result() {
@@ -46,37 +50,39 @@ final class MomentInProgress {
     }
 
     /**
-     * Takes the answers of the nodes. If two nodes claim a slot, the higher config epoch wins.
+     * Takes the next answers of the nodes.
      *
      * @param askedLateMs how much later than the moment the answers were complete
      * @param before the moment before this one, or null
      */
-    void add(List<NodeAnswer> answers, long askedLateMs, @Nullable Moment before) {
-        List<NodeAnswer> primaries = answers.stream().filter(NodeAnswer::primary)
-                .sorted(Comparator.comparingLong(NodeAnswer::configEpoch).reversed()).toList();
-        if (missing.isEmpty()) {
-            primaries.stream().filter(primary -> !primary.arriving().isEmpty())
-                    .forEach(primary -> shares.add(new Share(primary.id(), primary.offset(), primary.arriving(), true)));
-            arrived = true;
-            return;
-        }
-        for (NodeAnswer primary : primaries) {
-            SlotSet found = primary.slots().and(missing);
-            if (found.isEmpty()) {
-                continue;
+    void add(Owners owners, long askedLateMs, @Nullable Moment before) {
+        // also after a failover, because the former owner may have lived on for a while
+        lateMs = Math.max(lateMs, askedLateMs);
+        for (Claim claim : owners.claims()) {
+            NodeAnswer primary = claim.primary();
+            SlotSet inherited = replicas.remove(primary.nodeId());
+            Succession succession = inherited != null && before != null ? takeOver(primary, inherited, before) : null;
+            if (inherited != null && succession != null) {
+                addShare(succession.previousId(), succession.until(), claim.slots().and(inherited));
             }
-            missing = missing.minus(found);
-            Succession succession = replicas.contains(primary.nodeId()) && before != null ? takeOver(primary, found, before) : null;
-            if (succession != null) {
-                shares.add(new Share(succession.previousId(), succession.until(), found));
-            } else {
-                shares.add(new Share(primary.id(), primary.offset(), found));
-            }
-            // also after a failover, because the former owner may have lived on for a while
-            lateMs = Math.max(lateMs, askedLateMs);
+            addShare(primary.id(), primary.offset(), claim.slots());
         }
-        arrived = missing.isEmpty() && primaries.stream().allMatch(primary -> primary.arriving().isEmpty());
-        answers.stream().filter(answer -> !answer.primary()).forEach(answer -> replicas.add(answer.nodeId()));
+        for (Move earlier : moves) {
+            owners.moves().stream().filter(now -> now.isSameAs(earlier) && missing.contains(now.slot())).findFirst().ifPresent(now -> {
+                addShare(earlier.source().id(), earlier.source().offset(), SlotSet.of(now.slot()));
+                shares.add(new Share(now.target().id(), now.target().offset(), SlotSet.of(now.slot()), true));
+            });
+        }
+        moves = owners.moves();
+        owners.replicas().forEach((id, slots) -> replicas.merge(id, slots, SlotSet::and));
+    }
+
+    /** Lets a log count for those of these slots that are missing. */
+    private void addShare(String id, long offset, SlotSet slots) {
+        if (slots.intersects(missing)) {
+            shares.add(new Share(id, offset, slots.and(missing)));
+            missing = missing.minus(slots);
+        }
     }
 
     /**

@@ -8,7 +8,6 @@ import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.NodeEntry;
-import io.granary.tools.cluster.OpenSlot;
 import io.granary.tools.continuous.Journal.Succession;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -18,17 +17,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * The slots of a node and the end of its replication log at one moment.
  *
+ * @param serves whether the node is a primary that serves its clients. Otherwise it may lack data: after a restart, it claims its slots
+ *     while it loads its files, and while a replica may have more data
+ * @param self the node as it sees itself
  * @param slots the slots that the node owned before and after it has told the offset; empty for a replica
- * @param arriving the slots whose keys are moving one by one to this node
  * @param known all nodes that the node knows
  * @param id the replication ID of its log
  * @param successions the logs of former primaries that its log continues, latest first
  */
 record NodeAnswer(
-        String nodeId, Address address, boolean primary, SlotSet slots, SlotSet arriving, long configEpoch,
-        List<NodeEntry> known, String id, long offset, List<Succession> successions) {
+        Address address, boolean primary, boolean serves, NodeEntry self, SlotSet slots, List<NodeEntry> known, String id, long offset,
+        List<Succession> successions) {
 
-    private static final List<Object[]> QUESTIONS = List.of(
+    /** A node that serves has all its data, so the offset comes after the state. */
+    private static final List<Object[]> QUESTIONS = List.of(new Object[] {"CLUSTER", "INFO"}, new Object[] {"INFO", "persistence"},
             new Object[] {"CLUSTER", "NODES"}, new Object[] {"INFO", "replication"}, new Object[] {"CLUSTER", "NODES"});
 
     static NodeAnswer ask(Address address, Connection connection) throws IOException {
@@ -38,16 +40,24 @@ record NodeAnswer(
                 throw new ErrorReply(message);
             }
         }
-        NodeEntry before = myself(NodeEntry.parseAll(replies.getFirst().text()));
+        boolean ready = InfoText.parse(replies.get(0).text()).text("cluster_state").equals("ok")
+                && InfoText.parse(replies.get(1).text()).text("loading").equals("0");
+        NodeEntry before = myself(NodeEntry.parseAll(replies.get(2).text()));
         List<NodeEntry> known = NodeEntry.parseAll(replies.getLast().text());
         NodeEntry after = myself(known);
-        InfoText info = InfoText.parse(replies.get(1).text());
+        InfoText info = InfoText.parse(replies.get(3).text());
         boolean primary = before.isPrimary() && after.isPrimary() && info.text("role").equals("master");
         SlotSet slots = primary ? SlotSet.of(before.slots()).and(SlotSet.of(after.slots())) : SlotSet.EMPTY;
-        SlotSet arriving = primary ? SlotSet.of(after.open().stream().filter(OpenSlot::importing).mapToInt(OpenSlot::slot))
-                : SlotSet.EMPTY;
-        return new NodeAnswer(after.id(), address, primary, slots, arriving, after.configEpoch(), known, info.text("master_replid"),
+        return new NodeAnswer(address, primary, primary && ready, after, slots, known, info.text("master_replid"),
                 info.number("master_repl_offset"), successions(info));
+    }
+
+    String nodeId() {
+        return self.id();
+    }
+
+    long configEpoch() {
+        return self.configEpoch();
     }
 
     private static List<Succession> successions(InfoText info) {

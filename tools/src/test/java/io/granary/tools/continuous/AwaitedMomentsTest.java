@@ -3,7 +3,6 @@ package io.granary.tools.continuous;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.SlotSet;
-import io.granary.tools.client.Address;
 import io.granary.tools.continuous.Journal.Succession;
 import io.granary.tools.continuous.Moment.Share;
 import java.io.IOException;
@@ -45,8 +44,7 @@ class AwaitedMomentsTest {
     }
 
     private void learn(Succession... successions) {
-        awaited.learn(List.of(new NodeAnswer(
-                "node", new Address(Address.LOOPBACK, 7001), false, SlotSet.EMPTY, SlotSet.EMPTY, 0, List.of(), "latest", 0, List.of(successions))));
+        awaited.learn(List.of(Answers.of("node other 0", "latest", 0, successions)));
     }
 
     @Test

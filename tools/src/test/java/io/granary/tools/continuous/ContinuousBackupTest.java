@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.granary.Run;
@@ -135,6 +136,43 @@ class ContinuousBackupTest {
         assertThat(restore(second).out()).contains("Restored 2 keys");
         assertThat(tellNode(0, "GET", "{1}stays")).isEqualTo("a");
         assertThat(tellNode(0, "GET", "{1}moves")).isEqualTo("b");
+    }
+
+    /** Meanwhile the node tells its slots, and an offset that is too low. */
+    @Simulated
+    void aSecondWaitsForAPrimaryThatLoadsItsFiles() throws IOException {
+        cluster.close();
+        cluster = EmbeddedCluster.start(2, "--appendonly", "yes", "--key-load-delay", "1000000");
+        long second;
+        try (RunningBackup backup = RunningBackup.of(folder, Address.parse(cluster.node(0).address()))) {
+            for (int i = 0; i < 3; i++) {
+                tell("SET", "{1}" + i, "value");
+            }
+            backup.awaitSecond(backup.latest() + 1);
+            cluster.node(1).stop();
+            second = Instant.now().getEpochSecond() + 2;
+            cluster.node(1).start();
+            backup.awaitSecond(second);
+        }
+
+        assertThat(restore(second, "--prefix", "old:").out()).contains("Restored 3 keys");
+    }
+
+    @Simulated
+    void aSecondThatBeginsWhileTheNodesAnswerIsNotASecondLate() throws IOException {
+        long second;
+        try (RunningBackup backup = RunningBackup.of(folder, Address.parse(cluster.node(0).address()))) {
+            second = backup.latest() + 1;
+            // the backup asks a little before the second, and has its answers a little after it
+            backup.setClockBack(Duration.ofMillis(100));
+            Simulation.outside().delayMs(100);
+            backup.awaitSecond(second);
+            Simulation.outside().delayMs(0);
+        }
+
+        try (PointInTime point = PointInTime.of(folder, Instant.ofEpochSecond(second))) {
+            assertThat(point.lateMs()).isLessThan(1000);
+        }
     }
 
     /** What a power failure leaves: files with a name, but without content. The older data can be restored, and the backup continues. */

@@ -3,38 +3,76 @@ package io.granary.tools.continuous;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.SlotSet;
-import io.granary.tools.client.Address;
 import io.granary.tools.continuous.Journal.Succession;
 import io.granary.tools.continuous.Moment.Share;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A second begins during a failover, so that no node owns the slots. In the second before, the log "a" had them. */
+/** A second begins while slots change their owner. In the second before, the node A had all slots, and its log was "a". */
 class MomentInProgressTest {
 
     private static final Moment BEFORE = new Moment(1, 0, List.of(new Share("a", 50, SlotSet.ALL)));
+    private static final SlotSet FIRST = SlotSet.of(0);
+    private static final SlotSet REST = SlotSet.ALL.minus(FIRST);
 
-    private static NodeAnswer answer(boolean primary, Succession... successions) {
-        return new NodeAnswer("node", Address.local(7001), primary, primary ? SlotSet.ALL : SlotSet.EMPTY, SlotSet.EMPTY, 1, List.of(),
-                "new", 500, List.of(successions));
+    private final MomentInProgress moment = new MomentInProgress(2);
+
+    private void add(NodeAnswer... answers) {
+        assertThat(moment.isComplete()).isFalse();
+        moment.add(Owners.of(List.of(answers)), 1, BEFORE);
     }
 
-    private static List<Share> sharesAfterPromotion(Succession... successions) {
-        MomentInProgress moment = new MomentInProgress(2);
-        moment.add(List.of(answer(false)), 1, BEFORE);
-        moment.add(List.of(answer(true, successions)), 100, BEFORE);
+    private void assertShares(Share... shares) {
         assertThat(moment.isComplete()).isTrue();
-        return moment.result().shares();
+        assertThat(moment.result().shares()).containsExactlyInAnyOrder(shares);
     }
 
     @Test
     void theSecondEndsWhereTheNewPrimaryHasTakenOver() {
-        assertThat(sharesAfterPromotion(new Succession("new", "a", 100))).containsExactly(new Share("a", 100, SlotSet.ALL));
+        add(Answers.of("R A 1; A - 1 0-16383", "a", 100));
+        add(Answers.of("R - 2 0-16383", "r", 500, new Succession("r", "a", 100)));
+
+        assertShares(new Share("a", 100, SlotSet.ALL));
     }
 
     @Test
     void afterTwoFailoversItHasTheWritesOfThePrimaryInBetween() {
-        assertThat(sharesAfterPromotion(new Succession("new", "b", 300), new Succession("new", "a", 100)))
-                .containsExactly(new Share("b", 300, SlotSet.ALL));
+        add(Answers.of("R B 2; B - 2 0-16383", "b", 300));
+        add(Answers.of("R - 3 0-16383", "r", 500, new Succession("r", "b", 300), new Succession("r", "a", 100)));
+
+        assertShares(new Share("b", 300, SlotSet.ALL));
+    }
+
+    @Test
+    void aSlotThatArrivesAfterTheFailoverIsOnlyInTheNewLog() {
+        add(Answers.of("R A 1; A - 1 1-16383; T - 2 0", "a", 100));
+        add(Answers.of("R - 4 0-16383", "r", 500, new Succession("r", "a", 100)));
+
+        assertShares(new Share("a", 100, REST), new Share("r", 500, FIRST));
+    }
+
+    @Test
+    void aReplacedPrimaryDoesNotCountWhileItsSuccessorIsSilent() {
+        add(Answers.of("A - 1 0-16383", "a", 100), Answers.of("R B 2; B - 2 0-16383", "b", 200));
+        add(Answers.of("A - 1 0-16383", "a", 100), Answers.of("B - 2 0-16383", "b", 300, new Succession("b", "a", 100)));
+
+        assertShares(new Share("b", 300, SlotSet.ALL));
+    }
+
+    @Test
+    void theTargetOfSingleKeysIsAskedAfterTheirSource() {
+        add(Answers.of("A - 1 0-16383 [0->-T]", "a", 100));
+        add(Answers.of("A - 1 0-16383 [0->-T]", "a", 200), Answers.of("T - 0", "t", 10));
+        add(Answers.of("A - 1 0-16383 [0->-T]", "a", 300), Answers.of("T - 0 [0-<-A]", "t", 20));
+
+        assertShares(new Share("a", 100, REST), new Share("a", 200, FIRST), new Share("t", 20, FIRST, true));
+    }
+
+    @Test
+    void theTargetHasAllKeysIfTheirMoveEndsBetweenTwoAnswers() {
+        add(Answers.of("A - 1 0-16383 [0->-T]", "a", 100), Answers.of("T - 0 [0-<-A]", "t", 10));
+        add(Answers.of("A - 1 0-16383 [0->-T]", "a", 200), Answers.of("T - 2 0", "t", 20));
+
+        assertShares(new Share("a", 100, REST), new Share("t", 20, FIRST));
     }
 }

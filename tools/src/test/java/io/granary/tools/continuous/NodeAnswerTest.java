@@ -2,20 +2,17 @@ package io.granary.tools.continuous;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.slots.SlotRange;
-import io.granary.slots.SlotSet;
-import io.granary.tools.client.Address;
 import io.granary.tools.continuous.Journal.Succession;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class NodeAnswerTest {
 
-    private static final SlotSet SLOTS = SlotSet.of(List.of(new SlotRange(0, 99)));
-    private static final SlotSet OTHERS = SlotSet.of(List.of(new SlotRange(100, 199)));
+    private static final String SLOTS = "0-99";
+    private static final String OTHERS = "100-199";
 
-    private static NodeAnswer primary(String log, SlotSet slots, Succession... successions) {
-        return new NodeAnswer("node of " + log, Address.local(7001), true, slots, SlotSet.EMPTY, 1, List.of(), log, 500, List.of(successions));
+    private static NodeAnswer primary(String log, String slots, Succession... successions) {
+        return Answers.of(log + " - 1 " + slots, log, 500, successions);
     }
 
     /** Otherwise a new recording would begin with a snapshot of all data. */
