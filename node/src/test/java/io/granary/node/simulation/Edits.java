@@ -25,6 +25,7 @@ final class Edits {
     private static final ClassDesc SIMULATOR = ClassDesc.of(Edits.class.getPackageName(), "SimulatorHooks");
     private static final ClassDesc THREAD = ClassDesc.of(Thread.class.getName());
     private static final long PROCESS_ID = 4711;
+    private static final int DATABASES = 16;
 
     /** A class has a call of {@link #calls} only if it contains one of these names. */
     private static final List<String> CALLED = List.of("nanoTime", "currentTimeMillis", "newThread", "java/lang/ProcessHandle");
@@ -74,6 +75,9 @@ final class Edits {
             entry("io/netty/buffer/PoolThreadCache$FreeOnFinalize", List.of(Edit.replace("finalize()V", (code, _) -> code.return_()))),
             // this would change the priority of the carrier
             entry("io/granary/node/priority/ThreadPriority", List.of(Edit.replace("take()V", (code, _) -> code.return_()))),
+            // only for speed: the node that calculates a second of a backup would walk through hundreds of empty databases
+            entry("io/granary/tools/continuous/Replay", List.of(
+                    Edit.ofCalls("io/granary/node/config/Configuration.clusterDatabasesMax", (code, _) -> code.loadConstant(DATABASES)))),
             entry("io/granary/node/client/ClientThread", List.of(Edit.ofCalls("java/lang/Thread.currentThread",
                     (code, call) -> code.invokestatic(SIMULATOR, "currentThread", call.typeSymbol())))),
             entry("io/granary/node/log/LogOutput", List.of(Edit.before("write([B)V",

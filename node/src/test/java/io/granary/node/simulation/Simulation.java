@@ -149,16 +149,6 @@ public final class Simulation {
         return Collections.unmodifiableList(current().notes);
     }
 
-    /** Waits until a node has logged some further lines. Returns the host of the last one; null after the timeout. */
-    public static Host awaitLines(int count, long timeoutMs) {
-        Simulation play = current();
-        int first = play.lines.size();
-        List<Host> found = new ArrayList<>(1);
-        play.newLine.await(() -> found.addAll(play.lines.subList(first, play.lines.size()).stream().map(Line::host)
-                .filter(host -> host != outside()).skip(count - 1L).limit(1).toList()), timeoutMs);
-        return found.isEmpty() ? null : found.getFirst();
-    }
-
     /** Waits until {@link #lines} has a line with this index. Returns false after the timeout. */
     public static boolean awaitLine(int index, long timeoutMs) {
         Simulation play = current();
@@ -184,7 +174,7 @@ public final class Simulation {
         return current;
     }
 
-    /** As {@link #note}, but the line is no event for {@link #awaitLines}. So a line for debugging does not change the play. */
+    /** As {@link #note}, but the line is no event for {@link #awaitLine}. So a line for debugging does not change the play. */
     void print(String text) {
         lines.add(new Line(scheduler.nowNanos(), network.outside(), scheduler.host().name() + " prints: " + text.stripTrailing()));
     }

@@ -3,9 +3,11 @@ package io.granary.tools.continuous;
 import io.granary.node.endurance.Course;
 import io.granary.node.endurance.Plays;
 import io.granary.node.simulation.Simulated;
+import io.granary.tools.continuous.ContinuousBackups.Fault;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,6 +17,7 @@ class ContinuousBackupStepsTest {
 
     @Simulated
     void aBackupOutlivesRandomSteps(@TempDir Path nodes, @TempDir Path backup) throws IOException {
-        Plays.simulateCluster(nodes, Course.WITH_FILES, random -> List.of(new ContinuousBackups(backup, random.nextBoolean())));
+        Plays.simulateCluster(nodes, Course.WITH_FILES, random -> List.of(
+                new ContinuousBackups(backup, Stream.of(Fault.values()).filter(_ -> random.nextBoolean()).toList())));
     }
 }

@@ -38,12 +38,27 @@ final class ContinuousBackups implements Feature {
 
     /** One for each of three shards. */
     private static final List<String> KEYS = List.of("a", "b", "c");
-    private static final int LINES_BEFORE_FAULT_MAX = 60;
-    private static final int FAULT_MS_MAX = 1500;
+    private static final int LINES_BEFORE_FAULT_MAX = 30;
+    private static final int LINES_MS_MAX = 1500;
     private static final int DELAY_MS_MAX = 300;
 
+    /** What happens to the backup itself, and for how long at most. */
+    enum Fault {
+        KILL(1500), PAUSE(3000), SLOW_LINK(1500),
+        /** The backup hears nothing from one node, which may become a primary and be replaced meanwhile. */
+        CUT(6000),
+        /** The connections with one node end. */
+        RESET(1);
+
+        private final int msMax;
+
+        Fault(int msMax) {
+            this.msMax = msMax;
+        }
+    }
+
     private final Path folder;
-    private final boolean disturbed;
+    private final List<Fault> faults;
     private final Host host = Simulation.newHost("backup");
     private final InstantSource clock = clockOf(host);
     private final List<NumberedWrites> writers = KEYS.stream().map(key -> new NumberedWrites(key, clock)).toList();
@@ -53,10 +68,9 @@ final class ContinuousBackups implements Feature {
     private RunningBackup backup;
     private long first;
 
-    /** @param disturbed whether the machine of the backup has faults, too */
-    ContinuousBackups(Path folder, boolean disturbed) {
+    ContinuousBackups(Path folder, List<Fault> faults) {
         this.folder = folder;
-        this.disturbed = disturbed;
+        this.faults = faults;
     }
 
     /** The Unix time of another host. */
@@ -79,18 +93,19 @@ final class ContinuousBackups implements Feature {
 
     @Override
     public List<Worker> workers() {
-        return Stream.<Worker>concat(writers.stream(), disturbed ? Stream.of(this::disturb) : Stream.of()).toList();
+        return Stream.<Worker>concat(writers.stream(), faults.isEmpty() ? Stream.of() : Stream.of(this::disturb)).toList();
     }
 
     /** Waits until the cluster is in the middle of a change. Then the backup has a fault, or its way to the changing node has. */
     private void disturb(ClusterClient client) {
         RandomGenerator random = ThreadLocalRandom.current();
-        Host node = Simulation.awaitLines(random.nextInt(LINES_BEFORE_FAULT_MAX) + 1, FAULT_MS_MAX);
-        if (node == null) {
+        int line = Simulation.lines().size() + random.nextInt(LINES_BEFORE_FAULT_MAX);
+        if (!Simulation.awaitLine(line, LINES_MS_MAX)) {
             return;
         }
-        int ms = random.nextInt(FAULT_MS_MAX);
-        Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
+        Host node = Simulation.lines().get(line).host();
+        Fault fault = faults.get(random.nextInt(faults.size()));
+        int ms = random.nextInt(fault.msMax);
         Simulation.note("the backup has the fault " + fault + " for " + ms + " ms, after a line of " + node.name());
         switch (fault) {
             case KILL -> {
@@ -107,8 +122,6 @@ final class ContinuousBackups implements Feature {
         }
     }
 
-    private enum Fault { KILL, PAUSE, SLOW_LINK, CUT, RESET }
-
     private static void during(int ms, Runnable begin, Runnable end) {
         begin.run();
         Pause.ms(ms);
@@ -122,26 +135,31 @@ final class ContinuousBackups implements Feature {
         backup.awaitSecond(all);
         backup.close();
         news.addAll(backup.news());
+        // seconds without writes have the same shares
+        Map<List<Moment.Share>, Map<String, String>> calculated = new HashMap<>();
         for (long second = first, restored = 0; restored < all; second++) {
             Instant time = Instant.ofEpochSecond(second);
-            long nearest = ContinuousBackup.journal(folder).around(time).before().at();
-            if (nearest == second) {
-                assertRight(time);
+            Moment nearest = ContinuousBackup.journal(folder).around(time).before();
+            if (nearest.at() == second) {
+                if (!calculated.containsKey(nearest.shares())) {
+                    calculated.put(nearest.shares(), restore(time));
+                }
+                writers.forEach(writer -> writer.assertRight(nearest, calculated.get(nearest.shares())));
                 restored = second;
-            } else if (!interruptions.contains(nearest)) {
+            } else if (!interruptions.contains(nearest.at())) {
                 assertThat(news).as("the backup names the missing second %s", time)
                         .anyMatch(line -> line.startsWith("The second " + time + " cannot be restored"));
             }
         }
     }
 
-    private void assertRight(Instant time) throws IOException {
+    private Map<String, String> restore(Instant time) throws IOException {
         try (PointInTime point = PointInTime.of(folder, time)) {
             Map<String, String> data = new HashMap<>();
             for (Backup.Part part : point.parts()) {
                 read(part, data);
             }
-            writers.forEach(writer -> writer.assertRight(time.getEpochSecond(), point.lateMs(), data));
+            return data;
         }
     }
 

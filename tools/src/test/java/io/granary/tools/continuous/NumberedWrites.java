@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.ClusterClient;
 import io.granary.node.endurance.feature.Feature;
 import java.io.IOException;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,10 +38,15 @@ final class NumberedWrites implements Feature.Worker {
     @Override
     public void work(ClusterClient client) throws IOException {
         int number = sentMs.size();
-        sentMs.add(clock.millis());
+        sentMs.add(nowMs());
         if (!client.askFor(key, "EVAL", SCRIPT, "2", key, copy, number + " ").isError()) {
-            confirmedMs.put(number, clock.millis());
+            confirmedMs.put(number, nowMs());
         }
+    }
+
+    /** {@code millis()} would round the time and the offset of the clock apart. */
+    private long nowMs() {
+        return clock.instant().toEpochMilli();
     }
 
     /** When the cluster has last confirmed a write. */
@@ -50,14 +56,15 @@ final class NumberedWrites implements Feature.Worker {
     }
 
     /** Checks the data of a second: each write that was confirmed before it is there once, but none that was sent later. */
-    void assertRight(long second, long lateMs, Map<String, String> data) {
-        long atMs = second * 1000;
-        String place = "%s at the second %d, %d ms late".formatted(key, second, lateMs);
+    void assertRight(Moment second, Map<String, String> data) {
+        long atMs = second.at() * 1000;
+        String place = "%s at %s, %d ms late".formatted(key, Instant.ofEpochMilli(atMs), second.lateMs());
         List<Integer> found = Stream.of(data.getOrDefault(key, "").split(" ")).filter(word -> !word.isEmpty())
                 .map(Integer::valueOf).toList();
         assertThat(confirmedMs.keySet().stream().filter(number -> confirmedMs.get(number) < atMs && !found.contains(number)))
                 .as("the confirmed writes that are not in %s", place).isEmpty();
-        assertThat(found.stream().filter(number -> sentMs.get(number) > atMs + lateMs)).as("the later writes in %s", place).isEmpty();
+        assertThat(found.stream().filter(number -> sentMs.get(number) > atMs + second.lateMs()))
+                .as("the later writes in %s", place).isEmpty();
         assertThat(found).as(place).doesNotHaveDuplicates();
         assertThat(data.get(copy)).as("the copy of %s", place).isEqualTo(data.get(key));
     }
