@@ -1,7 +1,6 @@
 package io.granary.node;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.ReplicationStatus;
 import io.granary.node.aof.AppendOnlyFile;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
@@ -36,7 +35,7 @@ record Copies(
         ObsoleteFiles obsoleteFiles = new ObsoleteFiles(log);
         HistoryIds ids = new HistoryIds(base.names(), () -> {
             ClusterView view = peers.view();
-            return view == null ? ReplicationStatus.NO_EPOCH : view.myself().configEpoch();
+            return view == null ? null : view.myself();
         });
         Replication replication = new Replication(
                 storage.history(), keyspace, condition, peers.connector(), persistence.loading(), obsoleteFiles, ids, clock, log,

@@ -8,7 +8,6 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.OwnChanges;
 import io.granary.node.condition.PauseBarrier;
 import io.granary.node.priority.ThreadPriority;
-import io.granary.node.replication.HistoryIds;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.snapshot.Loading;
@@ -22,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Carries out the gossip machine's decisions about replication, and tells the machine the state of replication. A change of role or
@@ -85,16 +85,22 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         Loading.FileFacts file = toLoad;
         if (file.offset() > 0) {
             return new ReplicationStatus(
-                    file.offset(), HistoryIds.epochOf(file.id()), replication.linkDownMs(), true, replication.linked(), null);
+                    file.offset(), epochOf(file.id(), file.offset()), replication.linkDownMs(), true, replication.linked(), null);
         }
-        // a later history begins at the end of the earlier one, so the offset has to be read second
-        long epoch = HistoryIds.epochOf(replication.history().ids().id());
+        // a full sync may replace both in between, and the new ID must not get the old offset
+        String id = replication.history().ids().id();
         long offset = obsolete.claim(replication.offset());
+        long epoch = epochOf(id, offset);
         return turns.get() > 0
                 ? new ReplicationStatus(offset, epoch, Long.MAX_VALUE, replication.synced(), false, null)
                 : new ReplicationStatus(
                         offset, epoch, replication.linkDownMs(), replication.synced(), replication.linked(),
                         replication.isReplica() ? replication.counted() : null);
+    }
+
+    /** Obsolete files claim little, and have no epoch. */
+    private long epochOf(@Nullable String id, long offset) {
+        return offset <= ObsoleteFiles.CLAIM ? ReplicationStatus.NO_EPOCH : replication.dataset().epochOf(id, offset);
     }
 
     long offset() {
@@ -234,6 +240,9 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
             obsolete.loaded();
         }
         toLoad = file;
+        if (!file.whole()) {
+            replication.dataset().startedBehind();
+        }
         replicas.refuseSyncs(!file.whole());
         return !file.whole();
     }
@@ -246,7 +255,10 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     @Override
     public void serveBehind() {
         obsolete.confirmed();
-        replicas.refuseSyncs(false);
+        roles.execute(() -> {
+            replication.dataset().serveBehind();
+            replicas.refuseSyncs(false);
+        });
     }
 
     @Override

@@ -39,6 +39,8 @@ public final class Dataset {
      * node has become a replica.
      */
     private @Nullable ReplicationPoint begunAt;
+    /** Whether a replica may have more than the files of this primary. Until that is decided, the data keep the epoch of the files. */
+    private volatile boolean behind;
 
     Dataset(
             Keyspace keyspace, ReplicationLog history, NodeCondition condition, ObsoleteFiles files, HistoryIds ids,
@@ -66,6 +68,11 @@ public final class Dataset {
 
     private void tell(String change) {
         onHistoryChange.forEach(told -> told.accept(change));
+    }
+
+    /** The epoch of the data up to an offset of a history: see {@link HistoryIds}. */
+    public long epochOf(@Nullable String id, long offset) {
+        return ids.epochOf(id, offset);
     }
 
     ReplicationLog history() {
@@ -112,7 +119,7 @@ public final class Dataset {
         if (replica) {
             select(point.database());
         } else {
-            history.lead(ids.after(point.id()));
+            history.lead(ids.from(point.offset(), behind ? ids.epochOf(point.id(), point.offset()) : ids.configEpoch()));
             begunAt = point;
         }
         synced = true;
@@ -143,7 +150,7 @@ public final class Dataset {
     /** The node leads from this config epoch on, and continues the history under a new ID. Call {@link #tellOfNewName} afterwards. */
     void promoted(long epoch) {
         if (history.hasHistory()) {
-            history.lead(ids.inEpoch(epoch));
+            history.lead(ids.from(history.offset(), epoch));
         }
         condition.emptied(false);
     }
@@ -263,6 +270,32 @@ public final class Dataset {
         }
     }
 
+    /** The files of this node may lack writes. To be called before they are loaded. */
+    public void startedBehind() {
+        behind = true;
+    }
+
+    /**
+     * No replica has more, so this primary serves its files. They may be older than its election. Its writes have to count as later than
+     * those of its predecessor. To be called before any replica may sync.
+     */
+    public void serveBehind() {
+        keyspace.lockAll();
+        try {
+            ReplicationPoint file = begunAt;
+            if (behind && file != null) {
+                if (history.offset() == file.offset() && history.ids().previousId().equals(file.id())) {
+                    // the ID of the start has named no write, and the second ID stays that of the file
+                    history.renameAlone(file.id());
+                }
+                history.rename(ids.from(history.offset(), ids.configEpoch()));
+            }
+            behind = false;
+        } finally {
+            keyspace.unlockAll();
+        }
+    }
+
     /** This primary has been elected anew. Its history has to count as later than that of the replica that was voted for. */
     public void reelected(long epoch) {
         keyspace.lockAll();
@@ -270,7 +303,7 @@ public final class Dataset {
             if (condition.replica() || !history.hasHistory()) {
                 return;
             }
-            history.rename(ids.inEpoch(epoch));
+            history.rename(ids.from(history.offset(), epoch));
         } finally {
             keyspace.unlockAll();
         }

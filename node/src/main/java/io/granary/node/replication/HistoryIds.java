@@ -2,57 +2,81 @@ package io.granary.node.replication;
 
 import static io.granary.gossip.ReplicationStatus.NO_EPOCH;
 
+import io.granary.gossip.NodeView;
 import java.util.HexFormat;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes replication IDs. In a cluster, an ID ends with a mark and the config epoch in which its history began. Offsets cannot tell which of
- * two histories is the later one, but these epochs can. The ID is stored and sent with the data, so the epoch needs no format of its own.
+ * Makes replication IDs. Offsets cannot tell which of two histories is the later one. So in a cluster, an ID also says where its history
+ * began. The ID is stored and sent with the data, so this needs no format of its own.
+ *
+ * <pre>
+ * 14 digits   random
+ *  6 digits   the beginning of the shard ID, because the epochs of other shards and clusters mean nothing here
+ *  8 digits   the config epoch of the primary
+ * 12 digits   the lowest 48 bits of the offset
+ * </pre>
  */
 public final class HistoryIds implements Supplier<String> {
 
-    /** "Gran". */
-    private static final String MARK = "4772616e";
-    private static final int RANDOM_DIGITS = 20;
-    private static final int EPOCH_DIGITS = 12;
-    private static final int EPOCH_AT = RANDOM_DIGITS + MARK.length();
-    private static final Pattern WITH_EPOCH = Pattern.compile(".{" + RANDOM_DIGITS + "}" + MARK + "\\p{XDigit}{" + EPOCH_DIGITS + "}");
+    private static final int SHARD_AT = 14;
+    private static final int EPOCH_AT = 20;
+    private static final int OFFSET_AT = 28;
+    private static final int DIGITS = 40;
+    private static final long EPOCH_MAX = 0xffff_ffffL;
+    private static final int UNSTORED_OFFSET_BITS = 16;
 
     private final Supplier<String> names;
-    private final LongSupplier configEpoch;
+    private final Supplier<@Nullable NodeView> myself;
 
     /**
      * @param names 40 random hexadecimal digits each
-     * @param configEpoch that of this node; {@code NO_EPOCH} outside a cluster
+     * @param myself this node; null outside a cluster
      */
-    public HistoryIds(Supplier<String> names, LongSupplier configEpoch) {
+    public HistoryIds(Supplier<String> names, Supplier<@Nullable NodeView> myself) {
         this.names = names;
-        this.configEpoch = configEpoch;
+        this.myself = myself;
     }
 
-    /** The epoch of an ID; {@code NO_EPOCH} if there is no ID, or if Redis, Valkey or release 0.1 has made it. */
-    public static long epochOf(@Nullable String id) {
-        return id != null && WITH_EPOCH.matcher(id).matches() ? HexFormat.fromHexDigitsToLong(id, EPOCH_AT, id.length()) : NO_EPOCH;
+    /** A name of 40 digits that are all random. */
+    public String randomName() {
+        return names.get();
+    }
+
+    /**
+     * The epoch of the data up to an offset of a history. It is {@code NO_EPOCH} if the ID has none of this shard, and before the offset
+     * at which the history began: a replica gets the new ID at once, but may still lack writes of the former primary.
+     */
+    public long epochOf(@Nullable String id, long offset) {
+        NodeView me = myself.get();
+        if (me == null || id == null || id.length() != DIGITS || !id.regionMatches(SHARD_AT, me.shard(), 0, EPOCH_AT - SHARD_AT)
+                || !id.chars().allMatch(HexFormat::isHexDigit)) {
+            return NO_EPOCH;
+        }
+        long since = offset - HexFormat.fromHexDigitsToLong(id, OFFSET_AT, DIGITS);
+        return since << UNSTORED_OFFSET_BITS < 0 ? NO_EPOCH : HexFormat.fromHexDigitsToLong(id, EPOCH_AT, OFFSET_AT);
     }
 
     /** The ID of a history that continues no other. */
     @Override
     public String get() {
-        return inEpoch(configEpoch.getAsLong());
+        return from(0, configEpoch());
     }
 
-    /** The ID with which a primary continues its files. They may be older than its election, so the history keeps their epoch. */
-    String after(String idOfFiles) {
-        return inEpoch(Math.min(epochOf(idOfFiles), configEpoch.getAsLong()));
+    /** The present config epoch; {@code NO_EPOCH} outside a cluster. */
+    long configEpoch() {
+        NodeView me = myself.get();
+        return me == null ? NO_EPOCH : me.configEpoch();
     }
 
-    /** The ID of the history that begins with an election. */
-    String inEpoch(long epoch) {
+    /** The ID of a history that begins at an offset, in an epoch or in {@code NO_EPOCH}. */
+    String from(long offset, long epoch) {
+        NodeView me = myself.get();
         String name = names.get();
-        return (epoch >>> (4 * EPOCH_DIGITS)) != 0 ? name
-                : name.substring(0, RANDOM_DIGITS) + MARK + HexFormat.of().toHexDigits(epoch, EPOCH_DIGITS);
+        HexFormat hex = HexFormat.of();
+        return me == null || epoch == NO_EPOCH || epoch > EPOCH_MAX ? name
+                : name.substring(0, SHARD_AT) + me.shard().substring(0, EPOCH_AT - SHARD_AT) + hex.toHexDigits(epoch, OFFSET_AT - EPOCH_AT)
+                        + hex.toHexDigits(offset, DIGITS - OFFSET_AT);
     }
 }

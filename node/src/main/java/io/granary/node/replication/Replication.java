@@ -46,7 +46,7 @@ public final class Replication implements AutoCloseable {
     private final NodeCondition condition;
     private final PrimaryConnector connector;
     private final SnapshotIntake intake;
-    private final Supplier<String> ids;
+    private final HistoryIds ids;
     private final Clock clock;
     private final NodeLog log;
     private final Faults faults;
@@ -71,7 +71,6 @@ public final class Replication implements AutoCloseable {
     private volatile @Nullable HandOver handOver;
     private final PrimaryContact contact;
 
-    /** @param ids also gives the random names of sessions */
     public Replication(
             ReplicationLog history, Keyspace keyspace, NodeCondition condition,
             PrimaryConnector connector, Loading loading, ObsoleteFiles files, HistoryIds ids, Clock clock, NodeLog log,
@@ -354,7 +353,7 @@ public final class Replication implements AutoCloseable {
         boolean demoted = !isReplica();
         CompletableFuture<Void> earlier = turnAway();
         boolean renamed = demoted && dataset.demoted();
-        String session = ids.get();
+        String session = ids.randomName();
         contact.begin(session);
         handOver = told;
         ReplicationClient next = new ReplicationClient(

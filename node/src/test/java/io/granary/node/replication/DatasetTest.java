@@ -2,6 +2,7 @@ package io.granary.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.NodeView;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.log.NodeLog;
@@ -35,9 +36,11 @@ class DatasetTest {
     private final NodeCondition condition = new NodeCondition();
     private final List<String> told = new ArrayList<>();
     private int names;
+    /** Null outside a cluster. */
+    private NodeView myself;
+    private final HistoryIds ids = new HistoryIds(this::name, () -> myself);
     private final Dataset dataset =
-            new Dataset(keyspace, history, condition, new ObsoleteFiles(NodeLog.silent()),
-                    new HistoryIds(this::name, () -> ReplicationStatus.NO_EPOCH), Clock.SYSTEM, NodeLog.silent());
+            new Dataset(keyspace, history, condition, new ObsoleteFiles(NodeLog.silent()), ids, Clock.SYSTEM, NodeLog.silent());
 
     /** A new replication ID: c000..., c111... and so on. */
     private String name() {
@@ -146,14 +149,38 @@ class DatasetTest {
 
     @Test
     void eachElectionBeginsAHistoryInItsEpoch() {
+        myself = HistoryIdsTest.primary("a", 1);
         dataset.restore(FILE, true);
         dataset.promoted(5);
         String promoted = history.ids().id();
-        assertThat(HistoryIds.epochOf(promoted)).isEqualTo(5);
+        assertThat(epoch()).isEqualTo(5);
         dataset.reelected(9);
-        assertThat(HistoryIds.epochOf(history.ids().id())).isEqualTo(9);
+        assertThat(epoch()).isEqualTo(9);
         assertThat(history.ids().continues(promoted, history.offset() + 1)).isTrue();
         assertThat(told).hasSize(1);
+    }
+
+    @Test
+    void oldFilesKeepTheirEpochUntilThePrimaryServesThem() {
+        myself = HistoryIdsTest.primary("a", 7);
+        ReplicationPoint file = new ReplicationPoint(ids.from(500, 3), 1000, 0);
+        dataset.startedBehind();
+        dataset.restore(file, false);
+        assertThat(epoch()).isEqualTo(3);
+        dataset.serveBehind();
+        assertThat(epoch()).isEqualTo(7);
+        assertThat(history.ids().previousId()).isEqualTo(file.id());
+    }
+
+    @Test
+    void wholeFilesContinueInThePresentEpoch() {
+        myself = HistoryIdsTest.primary("a", 7);
+        dataset.restore(new ReplicationPoint(ids.from(500, 3), 1000, 0), false);
+        assertThat(epoch()).isEqualTo(7);
+    }
+
+    private long epoch() {
+        return dataset.epochOf(history.ids().id(), history.offset());
     }
 
     @Test

@@ -1,38 +1,51 @@
 package io.granary.node.replication;
 
 import static io.granary.gossip.ReplicationStatus.NO_EPOCH;
-import static io.granary.node.replication.HistoryIds.epochOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.NodeFlag;
+import io.granary.gossip.NodeId;
+import io.granary.gossip.NodeView;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class HistoryIdsTest {
 
     private static final String NAME = "0123456789".repeat(4);
 
-    private final HistoryIds ids = new HistoryIds(() -> NAME, () -> 7);
+    private final HistoryIds ids = new HistoryIds(() -> NAME, () -> primary("a", 7));
+
+    /** A node of the shard whose ID repeats this digit. */
+    static NodeView primary(String shard, long configEpoch) {
+        return new NodeView(new NodeId("5".repeat(40)), "127.0.0.1", 7000, 0, 17000, "", "", "", shard.repeat(40),
+                Set.of(NodeFlag.MYSELF, NodeFlag.PRIMARY), null, 0, 0, configEpoch, false, 0);
+    }
 
     @Test
     void anIdTellsTheEpochOfItsBeginning() {
         assertThat(ids.get()).matches("[0-9a-f]{40}");
-        assertThat(epochOf(ids.get())).isEqualTo(7);
-        assertThat(epochOf(ids.inEpoch(0))).isZero();
-        assertThat(epochOf(ids.inEpoch((1L << 48) - 1))).isEqualTo((1L << 48) - 1);
+        assertThat(ids.epochOf(ids.get(), 1)).isEqualTo(7);
+        assertThat(ids.epochOf(ids.from(0, 0), 1)).isZero();
+        assertThat(ids.epochOf(ids.from(0, 0xffff_ffffL), 1)).isEqualTo(0xffff_ffffL);
+    }
+
+    @Test
+    void dataBeforeTheBeginningDoNotHaveTheEpoch() {
+        for (long begin : new long[] {100, (1L << 48) - 1, 1L << 48, 1L << 60}) {
+            String id = ids.from(begin, 5);
+            assertThat(ids.epochOf(id, begin - 1)).isEqualTo(NO_EPOCH);
+            assertThat(ids.epochOf(id, begin)).isEqualTo(5);
+            assertThat(ids.epochOf(id, begin + (1L << 40))).isEqualTo(5);
+        }
     }
 
     @Test
     void otherIdsHaveNoEpoch() {
-        assertThat(ids.inEpoch(NO_EPOCH)).isEqualTo(NAME);
-        assertThat(ids.inEpoch(1L << 48)).isEqualTo(NAME);
-        assertThat(epochOf(NAME)).isEqualTo(NO_EPOCH);
-        assertThat(epochOf(null)).isEqualTo(NO_EPOCH);
-    }
-
-    /** Files with a higher epoch than the node's are those of another cluster. */
-    @Test
-    void aRestartDoesNotMakeOldFilesLookNew() {
-        assertThat(epochOf(ids.after(ids.inEpoch(3)))).isEqualTo(3);
-        assertThat(epochOf(ids.after(ids.inEpoch(500)))).isEqualTo(7);
-        assertThat(epochOf(ids.after(NAME))).isEqualTo(NO_EPOCH);
+        assertThat(ids.from(0, NO_EPOCH)).isEqualTo(NAME);
+        assertThat(ids.from(0, 1L << 32)).isEqualTo(NAME);
+        assertThat(new HistoryIds(() -> NAME, () -> null).get()).isEqualTo(NAME);
+        assertThat(ids.epochOf(NAME, 1)).isEqualTo(NO_EPOCH);
+        assertThat(ids.epochOf(null, 1)).isEqualTo(NO_EPOCH);
+        assertThat(ids.epochOf(new HistoryIds(() -> NAME, () -> primary("b", 7)).get(), 1)).isEqualTo(NO_EPOCH);
     }
 }

@@ -166,6 +166,16 @@ final class Annotation {
                 (int) number(line, checksum, INT_CHARS));
     }
 
+    /** The length in a complete {@code #LOG} line at an index, or -1 if there is none. Much faster than {@link #readLog}. */
+    static long uncheckedLength(ByteBuffer bytes, int at) {
+        long length = differences(bytes, at, LOG) == 0 ? 0 : -1;
+        for (int i = 0; i < LENGTH_CHARS && length >= 0; i++) {
+            int digit = Character.digit(bytes.get(at + LOG.length() + LONG_CHARS + 1 + i), 16);
+            length = digit < 0 ? -1 : 16 * length + digit;
+        }
+        return length;
+    }
+
     private static @Nullable String checkedLine(ByteBuffer bytes, int at, int length, String word) {
         byte[] line = new byte[length];
         bytes.get(at, line);

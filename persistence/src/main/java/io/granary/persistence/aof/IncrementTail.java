@@ -61,11 +61,11 @@ public final class IncrementTail {
             long at = 0;
             while (at < pieceBytes) {
                 long left = piece.limit() - at;
-                Annotation.Log log = left < Annotation.LOG_BYTES ? null : Annotation.readLog(piece, (int) at);
+                long batch = left < Annotation.LOG_BYTES ? -1 : Annotation.uncheckedLength(piece, (int) at);
                 Annotation.History history =
-                        log != null || left < Annotation.HISTORY_BYTES ? null : Annotation.readHistory(piece, (int) at);
-                if (log != null) {
-                    at += Annotation.LOG_BYTES + log.length();
+                        batch >= 0 || left < Annotation.HISTORY_BYTES ? null : Annotation.readHistory(piece, (int) at);
+                if (batch >= 0) {
+                    at += Annotation.LOG_BYTES + batch;
                 } else if (history != null) {
                     at += Annotation.HISTORY_BYTES;
                     id = history.id();

@@ -9,6 +9,7 @@ import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.SourceAddress;
 import io.granary.node.replication.LogReader;
+import io.granary.node.replication.HistoryIds;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.snapshot.Snapshots;
 import io.granary.node.system.Clock;
@@ -56,9 +57,8 @@ public final class Replicas {
     public record Quorum(
             Supplier<@Nullable ClusterView> view, Supplier<@Nullable CountedReplicas> before, Supplier<ReplyGate> gate) {}
 
-    /** @param ids random names for histories, 40 hexadecimal digits each */
     public Replicas(
-            ReplicationLog history, Snapshots snapshots, Keyspace keyspace, NodeCondition condition, Supplier<String> ids,
+            ReplicationLog history, Snapshots snapshots, Keyspace keyspace, NodeCondition condition, HistoryIds ids,
             Clock clock, NodeLog log, Supplier<ByteBufAllocator> allocator, Configuration configuration, Quorum parts) {
         this.history = history;
         this.clock = clock;
@@ -76,7 +76,7 @@ public final class Replicas {
                 history, condition, parts.gate(), good, new EndedProcesses(new SourceAddress(configuration)), clock, log, configuration);
         backlog = new Backlog(history, links, settings, keyspace, condition, ids, clock, log);
         partialSyncs = new PartialSyncs(history, log);
-        fullSyncs = new FullSyncs(this, snapshots, ids);
+        fullSyncs = new FullSyncs(this, snapshots, ids::randomName);
         upkeep = new ReplicaUpkeep(links, settings, requests, fullSyncs, slow, counts, backlog, good, clock, log);
         history.onMore(this::streamed);
         snapshots.onEnd(fullSyncs::look);
