@@ -255,6 +255,11 @@ public final class Suspension {
         return blocked;
     }
 
+    /** The term of the lease in which the client's present command runs. */
+    public int term() {
+        return answers.term();
+    }
+
     /** Notes the end of a change that the late reply shows. */
     public void read(long offset) {
         answers.read(offset);

@@ -58,15 +58,16 @@ public final class Transfers implements AutoCloseable {
         }
         // if the client is released, the transfer continues: each key must end up on exactly one server
         BlockedClient client = session.suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
+        int term = session.suspension().term();
         try {
-            threads.execute(() -> run(selected, others, bytes, session, client));
+            threads.execute(() -> run(selected, others, bytes, session, client, term));
         } catch (RejectedExecutionException _) {
             keyBytes.addAndGet(-bytes);
             client.answer(reply -> reply.error("ERR the server is shutting down"));
         }
     }
 
-    private void run(Transfer selected, List<Transfer> others, long bytes, ClientSession session, BlockedClient client) {
+    private void run(Transfer selected, List<Transfer> others, long bytes, ClientSession session, BlockedClient client, int term) {
         String error = null;
         boolean any = !selected.keys().isEmpty();
         try {
@@ -87,17 +88,25 @@ public final class Transfers implements AutoCloseable {
         } finally {
             keyBytes.addAndGet(-bytes);
         }
-        String told = error;
-        String status = any ? "OK" : MigrateCommand.NO_KEY;
-        client.answer(reply -> {
-            // otherwise a crash could bring the keys back here
-            session.suspension().read(services.log().endOf(Effects.NO_SLOT));
-            if (told == null) {
-                reply.status(status);
-            } else {
-                reply.error(told);
-            }
-        });
+        long end = services.log().endOf(Effects.NO_SLOT);
+        if (error != null || !any || selected.copy()) {
+            String told = error;
+            String status = any ? "OK" : MigrateCommand.NO_KEY;
+            client.answer(reply -> {
+                session.suspension().read(end);
+                if (told == null) {
+                    reply.status(status);
+                } else {
+                    reply.error(told);
+                }
+            });
+        } else if (client.claim()) {
+            // OK confirms the deletions as any write. Otherwise a crash or a failover could bring the keys back here
+            client.reply(term, reply -> {
+                session.profile().lastWriteOffset(end);
+                reply.status("OK");
+            }, () -> { });
+        }
     }
 
     private void migrate(Transfer transfer) throws TransferException {

@@ -1,0 +1,29 @@
+package io.granary.node.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.simulation.Simulated;
+import io.granary.slots.transcript.Connection;
+import java.io.IOException;
+
+class MigrateWithQuorumTest {
+
+    /** Otherwise the key would come back with the election of the replica. */
+    @Simulated
+    void okMeansThatTheReplicaHasTheDeletion() throws IOException {
+        Cuts cuts = new Cuts();
+        try (EmbeddedCluster cluster = cuts.start("--cluster-write-quorum", "majority", "--cluster-node-timeout", "2000");
+                EmbeddedCluster other = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
+                Connection client = Connection.to(cluster.node(0).port())) {
+            String target = Integer.toString(other.node(0).port());
+            await().until(() -> client.ask("INFO", "replication").text().contains("write_quorum_replicas:1"));
+            assertThat(client.ask("MSET", "{b}1", "v", "{b}2", "v").text()).isEqualTo("OK");
+            assertThat(client.ask("MIGRATE", "127.0.0.1", target, "{b}1", "0", "5000").text()).isEqualTo("OK");
+
+            cuts.cut(cluster.node(0), cluster.node(3));
+
+            assertThat(client.ask("MIGRATE", "127.0.0.1", target, "{b}2", "0", "5000").text()).startsWith("UNCONFIRMED");
+        }
+    }
+}
