@@ -144,30 +144,28 @@ public final class Agreement implements AutoCloseable {
     }
 
     /**
-     * Begins to agree with the other nodes. The node has loaded its data. Returns when it has the present document, or when no other node
-     * can tell.
+     * Begins to agree with the other nodes. The node has loaded its data. Returns when it has what the others had when it asked them, or
+     * when no other node can tell.
      */
     public void catchUp() {
         loaded = true;
         begin();
         long began = clock.nanos();
+        Standing standing = catchingUp ? nodes.standingForClients() : Standing.SAME;
         try {
-            while (catchingUp && !closed && standing() != Standing.SAME && clock.nanos() - began
-                    < (standing() == Standing.DIFFERENT ? Arrival.PATIENCE_NANOS : SILENCE_NANOS)) {
+            while (!closed && standing != Standing.SAME
+                    && clock.nanos() - began < (standing == Standing.DIFFERENT ? Arrival.PATIENCE_NANOS : SILENCE_NANOS)) {
                 Thread.sleep(POLL_MS);
+                standing = nodes.standingForClients();
             }
             apply();
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
-        if (catchingUp && standing() == Standing.DIFFERENT) {
+        if (standing == Standing.DIFFERENT) {
             log.warning(Arrival.IN_VAIN);
         }
         catchingUp = false;
-    }
-
-    private Standing standing() {
-        return nodes.standing(sharing.document());
     }
 
     private void run() {
@@ -178,7 +176,8 @@ public final class Agreement implements AutoCloseable {
                 } catch (RuntimeException fault) {
                     log.warning("The shared users, functions and settings could not be applied", fault);
                 }
-                news.tryAcquire(standing() == Standing.DIFFERENT ? SHORT_PERIOD_MS : PERIOD_MS, TimeUnit.MILLISECONDS);
+                boolean differs = nodes.standing(sharing.document()) == Standing.DIFFERENT;
+                news.tryAcquire(differs ? SHORT_PERIOD_MS : PERIOD_MS, TimeUnit.MILLISECONDS);
                 news.drainPermits();
             } catch (InterruptedException _) {
                 return;
@@ -190,8 +189,8 @@ public final class Agreement implements AutoCloseable {
         if (sharing.isOn()) {
             nodes.lookAround();
             SharedDocument document = sharing.document();
-            Standing standing = nodes.standing(document);
-            forming.look(document, standing);
+            Standing standing = nodes.standingForClients();
+            forming.look(document, nodes.standing(document));
             store();
             try {
                 apply();

@@ -29,11 +29,11 @@ final class DocumentExchange {
         this.keys = keys;
     }
 
-    /** Merges the document of the other node with that of this node. */
-    void run(SharedState state) throws IOException {
+    /** Merges the document of the other node with that of this node. Returns false if the other node only knows a former password. */
+    boolean run(SharedState state) throws IOException {
         if (keys.isOpen() && peer.ask(RequestEncoder.encode("CLUSTER", "SHARED")) instanceof Frame.Bulk document) {
             state.merge(parse(document.bytes()));
-            return;
+            return true;
         }
         List<Key> known = keys.known();
         for (Key key : known) {
@@ -44,7 +44,7 @@ final class DocumentExchange {
                     state.merge(theirs);
                 }
                 bringPasswords(key, theirs, keys.passwords(state.document()));
-                return;
+                return !key.former();
             }
         }
         throw new IOException(known.stream().allMatch(Key::former) ? "this node needs the password of the cluster (masterauth)"

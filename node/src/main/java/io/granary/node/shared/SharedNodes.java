@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,8 @@ final class SharedNodes {
     /** Versions that this node has had. The thread of {@link Agreement} uses this, and the next field. */
     private final Set<String> known = new HashSet<>();
     private String told = "";
+    /** The nodes whose document this node has merged, or has had itself, since it has started or was last alone. */
+    private final Set<NodeId> caughtUpWith = ConcurrentHashMap.newKeySet();
     /** Guarded by this object. */
     private final Map<NodeId, Attempt> attempts = new HashMap<>();
 
@@ -91,6 +94,9 @@ final class SharedNodes {
         ClusterView view = cluster.view();
         boolean others = view.nodes().stream().anyMatch(node -> isOther(node, view) && !node.is(NodeFlag.HANDSHAKE));
         sharing.state().knowsOthers(others, !view.ownedBy(view.myself()).isEmpty());
+        if (!others) {
+            caughtUpWith.clear();
+        }
     }
 
     private static boolean isOther(NodeView node, ClusterView view) {
@@ -116,7 +122,9 @@ final class SharedNodes {
         String mine = sharing.document().version();
         for (NodeView node : others()) {
             String theirs = versions.getOrDefault(node.id(), "");
-            if (!theirs.isEmpty() && !theirs.equals(mine) && begin(node, theirs)) {
+            if (theirs.equals(mine)) {
+                caughtUpWith.add(node.id());
+            } else if (!theirs.isEmpty() && begin(node, theirs)) {
                 Thread.ofVirtual().name("shared-exchange").start(() -> exchange(node));
             }
         }
@@ -132,7 +140,7 @@ final class SharedNodes {
         Attempt attempt = attempts.computeIfAbsent(node.id(), _ -> new Attempt());
         if (!theirs.equals(attempt.version)) {
             attempt.version = theirs;
-            attempt.notBeforeNanos = known.contains(theirs) ? now + PATIENCE_NANOS : now;
+            attempt.notBeforeNanos = known.contains(theirs) && caughtUpWith.contains(node.id()) ? now + PATIENCE_NANOS : now;
         }
         if (attempt.running || now - attempt.notBeforeNanos < 0) {
             return false;
@@ -144,7 +152,9 @@ final class SharedNodes {
     private void exchange(NodeView node) {
         String failure = null;
         try (NodeConnection peer = connector.openStranger(node)) {
-            new DocumentExchange(peer, node.id(), keys).run(sharing.state());
+            if (new DocumentExchange(peer, node.id(), keys).run(sharing.state())) {
+                caughtUpWith.add(node.id());
+            }
         } catch (IOException | RuntimeException reason) {
             failure = String.valueOf(reason.getMessage());
         } finally {
@@ -191,10 +201,22 @@ final class SharedNodes {
 
     /** What the other nodes have told, compared with a document of this node. */
     Standing standing(SharedDocument document) {
+        return standing(document, Set.of());
+    }
+
+    /**
+     * As {@link #standing(SharedDocument)}, but a node counts as equal once this node has got what it had. Clients wait for this, because
+     * the documents may never be equal while they change without a break.
+     */
+    Standing standingForClients() {
+        return standing(sharing.document(), caughtUpWith);
+    }
+
+    private Standing standing(SharedDocument document, Set<NodeId> equal) {
         Map<NodeId, String> latest = versions;
-        List<NodeView> reachable = others();
-        Set<String> told = reachable.stream().map(node -> content(latest.getOrDefault(node.id(), ""))).collect(Collectors.toSet());
         String mine = content(document.version());
+        Set<String> told = others().stream().map(node -> equal.contains(node.id()) ? mine : content(latest.getOrDefault(node.id(), "")))
+                .collect(Collectors.toSet());
         if (told.equals(Set.of(mine))) {
             return Standing.SAME;
         }

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.conformance.JedisClients;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.Slot;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +17,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -28,6 +32,8 @@ import redis.clients.jedis.exceptions.JedisDataException;
 class SharedMembersTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
+    /** Much less than the time after which a node serves clients without the present state. */
+    private static final Duration SOON = Duration.ofSeconds(5);
     private static final String[] SHARED = {"--cluster-shared", "users functions settings"};
     private static final String LIBRARY = "#!lua name=lib\nredis.register_function('hello', function() return 'hi' end)";
 
@@ -235,6 +241,38 @@ class SharedMembersTest {
                 assertThat(users(node, null)).containsExactly("alice", "default");
                 assertThat(setting(node, null, "timeout")).isEqualTo("77");
                 await().atMost(PATIENCE).until(() -> libraries(node) == 1);
+            }
+        }
+    }
+
+    /** Two nodes get changes all the time, so their documents are never equal. */
+    @Simulated
+    void aNodeThatReturnsOrIsNewDoesNotWaitForTheEndOfChanges() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(3, SHARED); EmbeddedCluster others = EmbeddedCluster.unformed(1, SHARED)) {
+            EmbeddedNode member = cluster.node(0);
+            awaitFormed(member);
+            cluster.node(2).stop();
+            on(member, client -> client.aclSetUser("alice", "on"));
+            AtomicBoolean over = new AtomicBoolean();
+            CompletableFuture<Void> changes = CompletableFuture.runAsync(() -> {
+                for (int i = 0; !over.get(); i++) {
+                    String value = Integer.toString(i);
+                    on(cluster.node(i % 2), client -> client.configSet("slowlog-max-len", value));
+                    Pause.ms(1);
+                }
+            });
+            try {
+                long began = System.nanoTime();
+                cluster.node(2).start();
+                assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(SOON);
+                assertThat(users(cluster.node(2), null)).contains("alice");
+
+                meet(member, others.node(0));
+                await().atMost(SOON).ignoreExceptions().until(
+                        () -> users(others.node(0), null).contains("alice") && on(others.node(0), Jedis::dbSize) == 0);
+            } finally {
+                over.set(true);
+                changes.join();
             }
         }
     }
