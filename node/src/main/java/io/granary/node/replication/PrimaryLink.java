@@ -169,7 +169,10 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         }
     }
 
-    /** Runs once a second. Sends a sign of life, and ends the link if the primary was silent for too long. */
+    /**
+     * Runs once a second. Sends a sign of life, and ends the link if the primary was silent for too long. A machine that has lost its power
+     * and has started again resets the connection only if it gets some bytes. So the handshake sends newlines too, which servers ignore.
+     */
     private void tick() {
         boolean waits = stage == Stage.LOADING || !channel().config().isAutoRead();
         if (!waits && silentMs() > timeoutMs.getAsLong()) {
@@ -181,7 +184,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
             });
         } else if (stage == Stage.STREAM) {
             Objects.requireNonNull(stream).acknowledge();
-        } else if (stage != Stage.DIALOGUE && stage != Stage.OVER) {
+        } else if (stage != Stage.OVER) {
             send(NEWLINE);
         }
     }

@@ -34,8 +34,7 @@ record Conditions(Course course, int replicasEach, List<String> directives, int 
     }
 
     static Conditions random(Course course, List<Step> steps, List<Feature> features, RandomGenerator random) {
-        // a replica whose primary loses its power during their handshake waits for so long; the play must not give up before
-        List<String> directives = new ArrayList<>(List.of("--repl-timeout", "20"));
+        List<String> directives = new ArrayList<>();
         CHOICES.forEach(row -> directives.addAll(List.of(row.getFirst(), row.get(random.nextInt(1, row.size())))));
         int fewest = course == Course.WITHOUT_FILES || features.stream().anyMatch(Feature::needsReplicas) ? 1 : 0;
         int replicasEach = Math.max(fewest, REPLICAS.get(random.nextInt(REPLICAS.size())));
