@@ -87,6 +87,9 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
         if (aof == null) {
             begin(suffix, () -> null, new LoneBase(folders.current(), suffix, this));
         } else {
+            if (state.phase() == AofState.Phase.ON) {
+                schedule.announce(aof.bytes());
+            }
             AofRewrite next = new AofRewrite(aof, state, disk, log, suffix, this);
             begin(suffix, next::cut, next);
         }

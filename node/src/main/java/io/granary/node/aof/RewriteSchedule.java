@@ -30,6 +30,7 @@ final class RewriteSchedule {
     private volatile long startedMs;
 
     private long delayMinutes;
+    /** The end of the delay after the last failure; 0 if no delay has begun. */
     private long waitsUntilNanos;
 
     RewriteSchedule(AofSettings settings, Clock clock, NodeLog log) {
@@ -46,33 +47,23 @@ final class RewriteSchedule {
         requested = true;
     }
 
-    /** Whether a rewrite is due; {@code bytes} is the length of all files. */
+    /** Whether a rewrite is due; {@code bytes} is the length of all files. A second question gets the same answer. */
     synchronized boolean due(long bytes) {
-        if (requested) {
-            return !limited();
-        }
         int percentage = settings.rewritePercentage();
-        if (percentage == 0 || bytes <= settings.rewriteBytesMin()) {
-            return false;
-        }
-        long growth = bytes * PERCENT / Math.max(1, baseBytes) - PERCENT;
-        if (growth < percentage || limited()) {
-            return false;
-        }
-        log.notice("Starting automatic rewriting of AOF on " + growth + "% growth");
-        return true;
+        return (requested || percentage > 0 && bytes > settings.rewriteBytesMin() && growth(bytes) >= percentage) && !limited();
+    }
+
+    private long growth(long bytes) {
+        return bytes * PERCENT / Math.max(1, baseBytes) - PERCENT;
     }
 
     private boolean limited() {
         if (failures < FAILURES_MAX) {
             delayMinutes = 0;
-            waitsUntilNanos = 0;
             return false;
         }
         if (waitsUntilNanos != 0) {
-            boolean waits = clock.nanos() - waitsUntilNanos < 0;
-            waitsUntilNanos = waits ? waitsUntilNanos : 0;
-            return waits;
+            return clock.nanos() - waitsUntilNanos < 0;
         }
         delayMinutes = delayMinutes == 0 ? 1 : Math.min(DELAY_MINUTES_MAX, 2 * delayMinutes);
         waitsUntilNanos = clock.nanos() + delayMinutes * MINUTE_NANOS;
@@ -82,6 +73,13 @@ final class RewriteSchedule {
     }
 
     // ---- what happens ----
+
+    /** Logs the reason for a rewrite that is due, unless a client has requested it. */
+    void announce(long bytes) {
+        if (!requested) {
+            log.notice("Starting automatic rewriting of AOF on " + growth(bytes) + "% growth");
+        }
+    }
 
     void begun() {
         requested = false;
@@ -105,8 +103,9 @@ final class RewriteSchedule {
         startedMs = 0;
     }
 
-    private void ended(boolean failed) {
+    private synchronized void ended(boolean failed) {
         givenUp();
+        waitsUntilNanos = 0;
         lastFailed = failed;
         failures = failed ? failures + 1 : 0;
     }

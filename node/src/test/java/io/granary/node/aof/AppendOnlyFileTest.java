@@ -316,6 +316,9 @@ class AppendOnlyFileTest {
                 client.ask("SET", "a", "x".repeat(1000));
             }
             await().until(() -> Files.exists(folder.resolve("appendonlydir/appendonly.aof.2.base.rdb")));
+            if (server instanceof TestNode node) {
+                assertThat(node.log()).containsOnlyOnce("Starting automatic rewriting");
+            }
         }
     }
 

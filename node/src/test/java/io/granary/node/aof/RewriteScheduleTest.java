@@ -49,6 +49,7 @@ class RewriteScheduleTest {
             assertThat(schedule.due(5000)).isFalse();
             minutes++;
             assertThat(schedule.due(5000)).as("after %d minutes", delay).isTrue();
+            assertThat(schedule.due(5000)).as("the thread that begins the rewrite asks again").isTrue();
             schedule.begun();
             schedule.failed();
         }
