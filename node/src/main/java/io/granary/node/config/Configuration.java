@@ -163,11 +163,11 @@ public final class Configuration {
     }
 
     /**
-     * The renames of {@code rename-command}: old names in lower case, and new ones. An empty new name removes the command. This
+     * The renames of {@code rename-command}, in order: old names in lower case, and new ones. An empty new name removes the command. This
      * version may not have all of these commands.
      */
     public Map<String, String> renamedCommands() {
-        return Map.copyOf(renamedCommands);
+        return new LinkedHashMap<>(renamedCommands);
     }
 
     public DeclaredUsers users() {
