@@ -1,4 +1,5 @@
 """A granary-server and another server of its kind on this machine, for scripts that compare what the two cost."""
+import contextlib
 import os
 import pathlib
 import re
@@ -10,10 +11,15 @@ import time
 START_SECONDS_MAX = 300
 
 
+def user_and_kernel_seconds(pid):
+    """CPU time that a process has used in its own code, and in the kernel."""
+    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+    return [int(ticks) / os.sysconf("SC_CLK_TCK") for ticks in fields[11:13]]
+
+
 def cpu_seconds(pid):
     """CPU time that a process has used."""
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    return sum(user_and_kernel_seconds(pid))
 
 
 def resident_bytes(pid):
@@ -25,6 +31,23 @@ def version(program):
     """Name and version of a program that takes redis-server's arguments."""
     printed = subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout
     return f"{pathlib.Path(program).name} {re.search(r' v=([0-9.]+)', printed)[1]}"
+
+
+def accepts(port):
+    """Whether a server listens on a port of 127.0.0.1."""
+    with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)):
+        return True
+    return False
+
+
+def listens(process, port):
+    """Waits until a server accepts connections. False if it has ended instead."""
+    until = time.monotonic() + START_SECONDS_MAX
+    while process.poll() is None and time.monotonic() < until:
+        if accepts(port):
+            return True
+        time.sleep(0.1)
+    return False
 
 
 def await_server(port):

@@ -1,0 +1,371 @@
+/*
+ * A client that sends GETs and SETs for random keys to a server or a cluster on 127.0.0.1, and notes how long each request takes.
+ *
+ *   load [-c CLIENTS] [-k KEYS] [-d LEAST_BYTES] [-D MOST_BYTES] [-s PERCENT_OF_SETS] [-e SECONDS] [-p PIPELINE | -r RATE] [-f] PORT
+ *
+ *   -p  each client sends so many requests, and the next ones when all are answered
+ *   -r  all clients together send so many requests a second, without waiting for replies. The time of a request begins when it was due.
+ *       So a server that stops for a second is charged with all requests of this second
+ *   -e  each SET has a random expiry of at most so many seconds
+ *   -f  sets each key once, and ends
+ *
+ * For each line on its standard input, it prints the requests that were answered since the previous line: the number of errors, and then
+ * MICROSECONDS:COUNT for each time that occurred, rounded down by less than 1 %. At the end of its input, it waits for all replies and
+ * prints a last line. It follows MOVED, and the time of a request includes that.
+ */
+#define _GNU_SOURCE
+#include <arpa/inet.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <netinet/tcp.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/prctl.h>
+#include <sys/queue.h>
+#include <time.h>
+#include <unistd.h>
+
+enum {
+    SLOTS = 16384, NODES_MAX = 16, CLIENTS_MAX = 1000, EVENTS_MAX = 256,
+    KEY_BYTES = 16, VALUE_BYTES_MAX = 1 << 20, WORDS_BYTES = 128, LINE_BYTES = 256, READ_BYTES = 1 << 19,
+    /* Further requests wait here, and their time runs. */
+    UNANSWERED_MAX = 100000,
+    LAST_REPLIES_SECONDS_MAX = 60,
+    /* Each power of two has so many buckets. */
+    STEP_BITS = 7, STEPS = 1 << STEP_BITS, BUCKETS = 64 * STEPS
+};
+static const int64_t SECOND = 1000000000;
+
+struct request {
+    STAILQ_ENTRY(request) next;
+    int64_t due;
+    long key;
+    /* -1 for a GET */
+    int value_bytes;
+};
+
+struct connection {
+    int socket;
+    int client;
+    STAILQ_HEAD(, request) unanswered;
+    char *output;
+    size_t sent, written, capacity;
+    bool awaits_room;
+    char line[LINE_BYTES];
+    int line_bytes;
+    /* What is missing of a value, with its line end. */
+    long skipped_bytes;
+};
+
+static long clients = 50, keys = 1000000, least_bytes = 64, most_bytes, set_percent = 25, expiry_seconds, pipeline = 1, rate;
+static bool fills;
+
+static int epoll;
+static int ports[NODES_MAX];
+static uint8_t owners[SLOTS];
+static struct connection connections[CLIENTS_MAX][NODES_MAX];
+static long unanswered, unanswered_of[CLIENTS_MAX], begun, errors;
+static bool ending;
+static uint64_t counts[BUCKETS];
+static char values[2 * VALUE_BYTES_MAX];
+
+static _Noreturn void fail(const char *reason) {
+    fprintf(stderr, "load: %s\n", reason);
+    exit(1);
+}
+
+static int checked(int result, const char *call) {
+    if (result < 0) {
+        perror(call);
+        exit(1);
+    }
+    return result;
+}
+
+static void *allocated(void *memory) {
+    if (!memory) {
+        fail("out of memory");
+    }
+    return memory;
+}
+
+static int64_t now(void) {
+    struct timespec time;
+    clock_gettime(CLOCK_MONOTONIC, &time);
+    return time.tv_sec * SECOND + time.tv_nsec;
+}
+
+/* ---- times ---- */
+
+static void note(uint64_t micros) {
+    int shift = micros < STEPS ? 0 : 63 - __builtin_clzll(micros) - STEP_BITS;
+    counts[shift * STEPS + (micros >> shift)]++;
+}
+
+static void report(void) {
+    printf("%ld", errors);
+    for (int bucket = 0; bucket < BUCKETS; bucket++) {
+        int shift = bucket < STEPS ? 0 : bucket / STEPS - 1;
+        if (counts[bucket]) {
+            printf(" %" PRIu64 ":%" PRIu64, (uint64_t) (bucket - shift * STEPS) << shift, counts[bucket]);
+        }
+    }
+    putchar('\n');
+    fflush(stdout);
+    memset(counts, 0, sizeof counts);
+    errors = 0;
+}
+
+/* ---- connections ---- */
+
+static void watch(int operation, int socket, uint32_t events, struct connection *connection) {
+    checked(epoll_ctl(epoll, operation, socket, &(struct epoll_event) {.events = events, .data.ptr = connection}), "epoll_ctl");
+}
+
+static int node_at(int port) {
+    for (int node = 0; node < NODES_MAX; node++) {
+        if (ports[node] == port || !ports[node]) {
+            ports[node] = port;
+            return node;
+        }
+    }
+    fail("too many nodes");
+}
+
+static struct connection *connection_of(int client, int node) {
+    struct connection *connection = &connections[client][node];
+    if (!connection->socket) {
+        struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(ports[node]), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+        connection->socket = checked(socket(AF_INET, SOCK_STREAM, 0), "socket");
+        connection->client = client;
+        STAILQ_INIT(&connection->unanswered);
+        checked(setsockopt(connection->socket, IPPROTO_TCP, TCP_NODELAY, &(int) {1}, sizeof(int)), "setsockopt");
+        checked(connect(connection->socket, (struct sockaddr *) &address, sizeof address), "connect");
+        watch(EPOLL_CTL_ADD, connection->socket, EPOLLIN, connection);
+    }
+    return connection;
+}
+
+static void flush(struct connection *connection) {
+    if (connection->sent == connection->written) {
+        return;
+    }
+    ssize_t bytes = send(
+            connection->socket, connection->output + connection->sent, connection->written - connection->sent, MSG_DONTWAIT | MSG_NOSIGNAL);
+    connection->sent += bytes < 0 && errno == EAGAIN ? 0 : checked(bytes, "send");
+    bool awaits_room = connection->sent < connection->written;
+    if (!awaits_room) {
+        connection->sent = connection->written = 0;
+    }
+    if (awaits_room != connection->awaits_room) {
+        connection->awaits_room = awaits_room;
+        watch(EPOLL_CTL_MOD, connection->socket, awaits_room ? EPOLLIN | EPOLLOUT : EPOLLIN, connection);
+    }
+}
+
+/* ---- requests ---- */
+
+/* CRC16 with the polynomial of XMODEM. */
+static int slot_of(const char *key) {
+    uint16_t crc = 0;
+    for (int i = 0; i < KEY_BYTES; i++) {
+        crc ^= key[i] << 8;
+        for (int bit = 0; bit < 8; bit++) {
+            crc = crc << 1 ^ (crc & 0x8000 ? 0x1021 : 0);
+        }
+    }
+    return crc % SLOTS;
+}
+
+/* Adds a request to the output for the owner of its key, and returns this connection. */
+static struct connection *encode(int client, struct request *request) {
+    char key[WORDS_BYTES];
+    sprintf(key, "key:%012ld", request->key);
+    struct connection *connection = connection_of(client, ports[1] ? owners[slot_of(key)] : 0);
+    size_t needed = connection->written + WORDS_BYTES + most_bytes;
+    if (needed > connection->capacity) {
+        connection->capacity = 2 * needed;
+        connection->output = allocated(realloc(connection->output, connection->capacity));
+    }
+    char *at = connection->output + connection->written;
+    if (request->value_bytes < 0) {
+        at += sprintf(at, "*2\r\n$3\r\nGET\r\n$%d\r\n%s\r\n", KEY_BYTES, key);
+    } else {
+        at += sprintf(at, "*%d\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n", expiry_seconds ? 5 : 3, KEY_BYTES, key, request->value_bytes);
+        at = stpcpy(mempcpy(at, values + request->key % VALUE_BYTES_MAX, request->value_bytes), "\r\n");
+        if (expiry_seconds) {
+            long seconds = 1 + random() % expiry_seconds;
+            at += sprintf(at, "$2\r\nEX\r\n$%d\r\n%ld\r\n", snprintf(NULL, 0, "%ld", seconds), seconds);
+        }
+    }
+    connection->written = at - connection->output;
+    STAILQ_INSERT_TAIL(&connection->unanswered, request, next);
+    return connection;
+}
+
+static struct connection *begin(int client, int64_t due) {
+    struct request *request = allocated(malloc(sizeof *request));
+    request->due = due;
+    request->key = fills ? begun : random() % keys;
+    request->value_bytes = fills || random() % 100 < set_percent ? least_bytes + random() % (most_bytes - least_bytes + 1) : -1;
+    unanswered++;
+    unanswered_of[client]++;
+    begun++;
+    ending |= fills && begun == keys;
+    return encode(client, request);
+}
+
+static void send_pipeline(int client) {
+    int64_t due = now();
+    for (int i = 0; i < pipeline && !ending; i++) {
+        begin(client, due);
+    }
+    for (int node = 0; node < NODES_MAX && ports[node]; node++) {
+        flush(&connections[client][node]);
+    }
+}
+
+/* Sends the requests that are due. Returns the nanoseconds until the next one, or a second if that has to wait for replies. */
+static int64_t send_due(int64_t start) {
+    while (!ending && unanswered < UNANSWERED_MAX) {
+        int64_t due = start + begun / rate * SECOND + begun % rate * SECOND / rate;
+        int64_t left = due - now();
+        if (left > 0) {
+            return left;
+        }
+        flush(begin(begun % clients, due));
+    }
+    return SECOND;
+}
+
+/* ---- replies ---- */
+
+static void answered(struct connection *connection) {
+    struct request *request = STAILQ_FIRST(&connection->unanswered);
+    if (!request) {
+        fail("a reply without a request");
+    }
+    STAILQ_REMOVE_HEAD(&connection->unanswered, next);
+    if (connection->line[0] == '-') {
+        unsigned slot, port;
+        if (sscanf(connection->line, "-MOVED %u %*[^:]:%u", &slot, &port) == 2 && slot < SLOTS) {
+            owners[slot] = node_at(port);
+            flush(encode(connection->client, request));
+            return;
+        }
+        if (!errors++) {
+            fprintf(stderr, "load: %s", connection->line);
+        }
+    }
+    note((now() - request->due) / 1000);
+    free(request);
+    unanswered--;
+    if (!--unanswered_of[connection->client] && !rate) {
+        send_pipeline(connection->client);
+    }
+}
+
+static void receive(struct connection *connection) {
+    static char input[READ_BYTES];
+    long bytes = checked(read(connection->socket, input, sizeof input), "read");
+    if (!bytes) {
+        fail("the server has closed a connection");
+    }
+    for (long at = 0; at < bytes; ) {
+        if (connection->skipped_bytes) {
+            long part = bytes - at < connection->skipped_bytes ? bytes - at : connection->skipped_bytes;
+            at += part;
+            connection->skipped_bytes -= part;
+        } else {
+            char next = input[at++];
+            if (connection->line_bytes < LINE_BYTES - 1) {
+                connection->line[connection->line_bytes++] = next;
+            }
+            if (next != '\n') {
+                continue;
+            }
+            connection->line[connection->line_bytes] = 0;
+            connection->line_bytes = 0;
+            if (connection->line[0] == '$' && connection->line[1] != '-') {
+                connection->skipped_bytes = atol(connection->line + 1) + 2;
+            }
+        }
+        if (!connection->skipped_bytes) {
+            answered(connection);
+        }
+    }
+}
+
+/* ---- the program ---- */
+
+static void read_input(void) {
+    char next;
+    if (!checked(read(STDIN_FILENO, &next, 1), "read")) {
+        ending = true;
+        watch(EPOLL_CTL_DEL, STDIN_FILENO, 0, NULL);
+        alarm(LAST_REPLIES_SECONDS_MAX);
+    } else if (next == '\n') {
+        report();
+    }
+}
+
+static void read_options(int count, char **arguments) {
+    for (int option; (option = getopt(count, arguments, "c:k:d:D:s:e:p:r:f")) != -1; ) {
+        switch (option) {
+            case 'c': clients = atol(optarg); break;
+            case 'k': keys = atol(optarg); break;
+            case 'd': least_bytes = atol(optarg); break;
+            case 'D': most_bytes = atol(optarg); break;
+            case 's': set_percent = atol(optarg); break;
+            case 'e': expiry_seconds = atol(optarg); break;
+            case 'p': pipeline = atol(optarg); break;
+            case 'r': rate = atol(optarg); break;
+            case 'f': fills = true; break;
+            default: exit(2);
+        }
+    }
+    most_bytes = most_bytes ? most_bytes : least_bytes;
+    if (optind != count - 1 || clients < 1 || clients > CLIENTS_MAX || keys < 1 || keys > RAND_MAX || least_bytes < 0
+            || most_bytes < least_bytes || most_bytes > VALUE_BYTES_MAX || expiry_seconds < 0 || pipeline < 1 || rate < 0) {
+        fail("invalid options; see the comment of load.c");
+    }
+    ports[0] = atoi(arguments[optind]);
+}
+
+int main(int count, char **arguments) {
+    read_options(count, arguments);
+    /* A server cannot compress them. */
+    for (size_t i = 0; i < sizeof values; i++) {
+        values[i] = random();
+    }
+    checked(prctl(PR_SET_TIMERSLACK, 1), "prctl");
+    epoll = checked(epoll_create1(0), "epoll_create1");
+    if (!fills) {
+        watch(EPOLL_CTL_ADD, STDIN_FILENO, EPOLLIN, NULL);
+    }
+    for (int client = 0; client < clients; client++) {
+        connection_of(client, 0);
+    }
+    for (int client = 0; client < clients && !rate; client++) {
+        send_pipeline(client);
+    }
+    for (int64_t start = now(); !ending || unanswered; ) {
+        int64_t nanos = rate ? send_due(start) : SECOND;
+        struct epoll_event events[EVENTS_MAX];
+        int ready = epoll_pwait2(epoll, events, EVENTS_MAX, &(struct timespec) {nanos / SECOND, nanos % SECOND}, NULL);
+        checked(ready < 0 && errno == EINTR ? 0 : ready, "epoll_pwait2");
+        for (int i = 0; i < ready; i++) {
+            if (!events[i].data.ptr) {
+                read_input();
+            } else if (events[i].events == EPOLLOUT) {
+                flush(events[i].data.ptr);
+            } else {
+                receive(events[i].data.ptr);
+            }
+        }
+    }
+    report();
+}

@@ -1,0 +1,96 @@
+"""Servers and clusters on this machine, for scripts that change them while they measure."""
+import pathlib
+import socket
+import subprocess
+import tempfile
+import time
+
+from pair import accepts, listens
+
+SLOTS = 16384
+STEP_SECONDS_MAX = 1800
+
+
+def wait_until(condition, what, pause=0.05):
+    until = time.monotonic() + STEP_SECONDS_MAX
+    while not condition():
+        if time.monotonic() > until:
+            raise SystemExit(f"waited in vain until {what}")
+        time.sleep(pause)
+
+
+class Node:
+    """A server with a folder of its own, and a connection to it. The stack ends both; cores is what it may run on, as taskset has it."""
+
+    def __init__(self, stack, program, port, *directives, cores=None):
+        if accepts(port):
+            raise SystemExit(f"another server listens on port {port}; choose others with --port")
+        self.port = port
+        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="granary-bench.")))
+        log = stack.enter_context(open(folder / "log", "w"))
+        self.process = stack.enter_context(subprocess.Popen(
+            [*(["taskset", "-c", cores] if cores else []), program, "--port", str(port), "--bind", "127.0.0.1", "--save", "",
+             "--dir", folder, *directives], stdout=log, stderr=log))
+        stack.callback(self.process.kill)
+        if not listens(self.process, port):
+            raise SystemExit(f"{program} does not start:\n{(folder / 'log').read_text()}")
+        connection = stack.enter_context(socket.create_connection(("127.0.0.1", port), STEP_SECONDS_MAX))
+        self.stream = stack.enter_context(connection.makefile("rwb"))
+        wait_until(lambda: self.info("persistence")["loading"] == "0", "the server has started")
+
+    def ask(self, *words):
+        """The reply to a request, as a text, a number, a list or None. An error ends the script."""
+        self.stream.write(f"{' '.join(map(str, words))}\r\n".encode())
+        self.stream.flush()
+        return self._reply()
+
+    def _reply(self):
+        line = self.stream.readline().decode().rstrip()
+        kind, rest = line[:1], line[1:]
+        if kind == "+":
+            return rest
+        if kind == ":":
+            return int(rest)
+        if kind == "$":
+            return None if rest == "-1" else self.stream.read(int(rest) + 2)[:-2].decode()
+        if kind == "*":
+            return [self._reply() for _ in range(int(rest))]
+        raise SystemExit(f"the server on port {self.port}: {rest or 'the connection is closed'}")
+
+    def info(self, section):
+        return dict(line.split(":", 1) for line in self.ask("INFO", section).splitlines() if ":" in line)
+
+    def slots_of(self, owner):
+        """How many slots a node has, as far as this one knows."""
+        return sum(last - first + 1 for first, last, primary, *_ in self.ask("CLUSTER", "SLOTS") if primary[1] == owner.port)
+
+    def move(self, count, target):
+        """Moves the slots below count to another primary, and waits until both nodes know the new owner."""
+        expected = target.slots_of(target) + count
+        self.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, count - 1, "NODE", target.ask("CLUSTER", "MYID"))
+
+        def moved():
+            if any("failed" in move for move in self.ask("CLUSTER", "GETSLOTMIGRATIONS")):
+                raise SystemExit(f"a move has failed: {self.ask('CLUSTER', 'GETSLOTMIGRATIONS')}")
+            return self.slots_of(target) == target.slots_of(target) == expected
+
+        wait_until(moved, "the slots have moved", pause=0.01)
+
+
+def cluster(stack, program, first_port, shards, spare=0, cores=None):
+    """The nodes of a new cluster: first the primaries, which have equal shares of the slots, and then the spare nodes without slots."""
+    nodes = [Node(stack, program, first_port + i, "--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0", cores=cores)
+             for i in range(shards + spare)]
+    for i, node in enumerate(nodes):
+        node.ask("CLUSTER", "SET-CONFIG-EPOCH", i + 1)
+        if i < shards:
+            node.ask("CLUSTER", "ADDSLOTSRANGE", i * SLOTS // shards, (i + 1) * SLOTS // shards - 1)
+    for node in nodes[1:]:
+        node.ask("CLUSTER", "MEET", "127.0.0.1", first_port)
+
+    def formed(node):
+        known = node.ask("CLUSTER", "NODES")
+        return "cluster_state:ok" in node.ask("CLUSTER", "INFO") and known.count("master") == len(nodes) and "handshake" not in known
+
+    wait_until(lambda: all(map(formed, nodes)), "the cluster has formed")
+    return nodes
