@@ -49,6 +49,11 @@ final class Departure extends ChannelInboundHandlerAdapter {
         channel.closeFuture().addListener(_ -> end.cancel(false));
     }
 
+    /** Whether the other node was given the state and the requests of the client. */
+    boolean sent() {
+        return sent;
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf bytes = (ByteBuf) message;

@@ -9,18 +9,22 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The order in which the clients of a standalone server leave for its next owner:
  *
  * <ol>
- * <li>one client, a subscriber if there is any. Its state includes the scripts of this node, which the others may call there.
+ * <li>one client, a subscriber if there is any. Its state includes the scripts of this node, which the others may call there. If
+ * this client is gone before it has left, the next one takes the scripts.
  * <li>the other subscribers. Otherwise they would miss the messages that the others publish there.
  * <li>the others.
  * </ol>
  *
  * Clients wait as long as those before them arrive. A subscriber that does not arrive loses its connection, so that its program notices
- * that it may have missed messages. Only the event loop of the server uses this class.
+ * that it may have missed messages. The next owner checks that the scripts have come ({@link Arrivals}). Only the event loop of the server
+ * uses this class.
  */
 final class DepartureOrder {
 
@@ -33,8 +37,10 @@ final class DepartureOrder {
     private final Set<ClientSession> waiting = new LinkedHashSet<>();
     /** The connections of the clients for which the others wait, from their departure to their arrival. */
     private final Set<Channel> underWay = new HashSet<>();
-    private boolean scriptsSent;
-    private boolean scriptsArrived;
+    /** The digest of the scripts that a client has taken with it; empty if this node has none, null if the next client takes them. */
+    private @Nullable String sentScripts;
+    /** The connection of this client, while it is on its way. */
+    private @Nullable Channel carrier;
     /** Whether all subscribers have left. There are no new ones until a client comes, because the present ones run no more requests here. */
     private boolean subscribersLeft;
     private boolean looking;
@@ -47,16 +53,16 @@ final class DepartureOrder {
         this.subscribersIncomplete = subscribersIncomplete;
     }
 
-    /** A client of the server has come. So the next change of the owner is another one than the last. */
+    /** A client of the server has come, or its scripts have. So the next change of the owner is another one than the last. */
     void begin() {
-        scriptsSent = false;
-        scriptsArrived = false;
+        sentScripts = null;
+        carrier = null;
         subscribersLeft = false;
     }
 
     /** Whether a client may leave now. If not, its session is asked to leave again later. */
     boolean mayGo(ClientSession session) {
-        if ((!scriptsSent || scriptsArrived) && (session.subscribed() || !awaitsSubscribers())) {
+        if (carrier == null && (session.subscribed() || !awaitsSubscribers())) {
             return true;
         }
         waiting.add(session);
@@ -79,28 +85,35 @@ final class DepartureOrder {
         return session.standaloneServer() == server && session.subscribed() && !session.closing();
     }
 
-    /** Whether the client that leaves now has to take the scripts with it. */
-    boolean sendsScripts() {
-        return !scriptsSent;
+    /** The digest of the scripts that have left for the next owner; null if the client that leaves now has to take them with it. */
+    @Nullable String sentScripts() {
+        return sentScripts;
     }
 
     /**
-     * A client leaves. Returns what has to run when it has arrived or is gone.
+     * A client leaves. Returns what has to run when it has arrived (true) or is gone (false).
      *
-     * @param first whether it takes scripts with it
+     * @param scripts the digest of the scripts of this node; empty if there are none
      */
-    Runnable going(ClientSession session, boolean first) {
-        scriptsArrived |= !scriptsSent && !first;
-        scriptsSent = true;
+    Consumer<Boolean> going(ClientSession session, String scripts) {
+        boolean first = sentScripts == null && !scripts.isEmpty();
+        sentScripts = scripts;
         if (!first && !session.subscribed()) {
-            return () -> { };
+            return _ -> { };
         }
         Channel channel = session.channel();
         underWay.add(channel);
-        return () -> {
-            progress = true;
-            scriptsArrived |= first;
+        if (first) {
+            carrier = channel;
+        }
+        return arrived -> {
+            // If no client can arrive, the others must not wait while each of them tries in turn.
+            progress |= arrived || !first;
             underWay.remove(channel);
+            if (carrier == channel) {
+                carrier = null;
+                sentScripts = arrived ? scripts : null;
+            }
             if (first || !awaitsSubscribers()) {
                 letGo();
             }
@@ -125,9 +138,9 @@ final class DepartureOrder {
             return;
         }
         if (!progress) {
+            carrier = null;
             registry.all().stream().filter(this::isSubscriber).forEach(ClientSession::close);
             List.copyOf(underWay).forEach(Channel::close);
-            scriptsArrived = true;
             letGo();
         }
         lookLater(channel);

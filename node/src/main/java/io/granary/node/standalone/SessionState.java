@@ -12,6 +12,7 @@ import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 
@@ -38,8 +39,13 @@ final class SessionState {
         return !session.monitor() && session.tracking() == null && session.transaction().bytes() <= QUEUE_BYTES_MAX;
     }
 
-    /** The state of a session that has answered all its requests. Writes the requests for the next node to {@code requests}. */
-    static SessionState of(ClientSession session, DispatchServices services, ByteBuf requests) {
+    /**
+     * The state of a session that has answered all its requests. Writes the requests for the next node to {@code requests}.
+     *
+     * @param needed see {@link #neededScripts}
+     * @param brought see {@link #broughtScripts}
+     */
+    static SessionState of(ClientSession session, DispatchServices services, ByteBuf requests, String needed, List<String> brought) {
         ClientProfile profile = session.profile();
         Map<String, String> fields = new LinkedHashMap<>();
         if (session.subscriptions() != null) {
@@ -53,6 +59,8 @@ final class SessionState {
                 RequestEncoder.encode(requests, arguments);
             });
         }
+        fields.put("needs", needed);
+        fields.put("brings", String.join(",", brought));
         fields.put("subscribed", flag(session.subscribed()));
         fields.put("answered", Integer.toString(requests.readableBytes()));
         fields.put("blocked", Integer.toString(session.suspension().withdrawn().length));
@@ -107,6 +115,17 @@ final class SessionState {
     /** Whether the client is a subscriber, which misses messages while no node serves it. */
     boolean subscribed() {
         return is("subscribed");
+    }
+
+    /** The digest of the scripts of the former owner; empty if it has none, or is of a release that sends no digest. */
+    String neededScripts() {
+        return fields.getOrDefault("needs", "");
+    }
+
+    /** The digests of the sets of scripts that the client's requests load. */
+    List<String> broughtScripts() {
+        String digests = fields.getOrDefault("brings", "");
+        return digests.isEmpty() ? List.of() : List.of(digests.split(","));
     }
 
     /** The length of the requests that were answered before. */

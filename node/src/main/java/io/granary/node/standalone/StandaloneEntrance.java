@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -177,11 +178,11 @@ public final class StandaloneEntrance implements StandaloneClients {
     }
 
     /** Lets a client continue at another node, whose session here has ended. See {@link StandaloneSessions.Elsewhere}. */
-    private void passOn(Channel client, boolean secured, String state, ByteBuf requests, Runnable arrived) {
+    private void passOn(Channel client, boolean secured, String state, ByteBuf requests, Consumer<Boolean> arrived) {
         Join join = join(client, secured);
         client.pipeline().addLast(join);
         join.read(true);
-        join.goOn(state, requests, arrived);
+        join.goOn(state, requests, () -> arrived.accept(client.isActive()));
     }
 
     EndMark newMark() {

@@ -12,6 +12,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -36,7 +37,7 @@ public final class StandaloneSessions {
     private final ScriptSource scripts;
     private final Runnable onNewClient;
     private final DepartureOrder order;
-    private final ResumedSubscribers subscribers = new ResumedSubscribers();
+    private final Arrivals arrivals = new Arrivals();
     /** The number of clients that are on their way to another node. */
     private final AtomicInteger departing = new AtomicInteger();
     private long latestId;
@@ -54,7 +55,7 @@ public final class StandaloneSessions {
         this.scripts = scripts;
         this.onNewClient = onNewClient;
         this.faults = faults;
-        order = new DepartureOrder(server, registry, subscribers::anyIncomplete);
+        order = new DepartureOrder(server, registry, arrivals::anyIncomplete);
     }
 
     /** The scripts that clients may call by their SHA1. */
@@ -142,11 +143,11 @@ public final class StandaloneSessions {
     }
 
     /** Gives a client back to the node that it has come to. */
-    private void giveBack(Channel channel, @Nullable String mark, String state, ByteBuf requests, Runnable arrived) {
+    private void giveBack(Channel channel, @Nullable String mark, String state, ByteBuf requests, Consumer<Boolean> arrived) {
         if (mark == null) {
             requests.release();
             channel.close();
-            arrived.run();
+            arrived.accept(false);
             return;
         }
         Departure departure = new Departure(new EndMark(mark), state, requests, requests.readableBytes() + registry.inputBytesMax(true));
@@ -154,7 +155,7 @@ public final class StandaloneSessions {
         departing.incrementAndGet();
         channel.closeFuture().addListener(_ -> {
             departing.decrementAndGet();
-            arrived.run();
+            arrived.accept(departure.sent());
         });
         channel.config().setAutoRead(true);
         departure.begin(channel);
@@ -180,9 +181,9 @@ public final class StandaloneSessions {
         /**
          * @param state see {@link SessionState}
          * @param requests that have not run
-         * @param arrived runs when another node serves the client, or the client is gone
+         * @param arrived runs when another node serves the client, or the client is gone; gets false if it is known to be gone
          */
-        void goOn(Channel channel, String state, ByteBuf requests, Runnable arrived);
+        void goOn(Channel channel, String state, ByteBuf requests, Consumer<Boolean> arrived);
     }
 
     private void move(ClientSession session, Elsewhere elsewhere) {
@@ -196,20 +197,24 @@ public final class StandaloneSessions {
             session.close();
             return;
         }
-        if (!order.mayGo(session)) {
+        // A client that waits for scripts is asked to leave again when they have come.
+        if (arrivals.lacksScripts(session) || !order.mayGo(session)) {
             return;
         }
         session.sendMessages();
         ByteBuf requests = channel.alloc().directBuffer();
-        boolean known = !order.sendsScripts() || scripts.write(requests, SCRIPT_BYTES_MAX);
-        boolean withScripts = requests.isReadable();
-        String state = known ? SessionState.of(session, servicesOf(channel), requests).text() : "";
-        if (state.isEmpty()) {
+        String digest = order.sentScripts();
+        if (digest == null && scripts.write(requests, SCRIPT_BYTES_MAX)) {
+            digest = arrivals.digestOwn(requests);
+        }
+        List<String> brought = requests.isReadable() ? arrivals.digests() : List.of();
+        String state = digest == null ? "" : SessionState.of(session, servicesOf(channel), requests, digest, brought).text();
+        if (digest == null || state.isEmpty()) {
             requests.release();
             session.close();
             return;
         }
-        Runnable arrived = order.going(session, withScripts);
+        Consumer<Boolean> arrived = order.going(session, digest);
         session.detach();
         channel.config().setRecvByteBufAllocator(LoopBuffers.separate());
         elsewhere.goOn(channel, state, requests, arrived);
@@ -253,7 +258,7 @@ public final class StandaloneSessions {
         }
         channel.pipeline().addLast(session);
         if (begun != null && begun.subscribed()) {
-            subscribers.begun(session);
+            arrivals.subscriberBegun(session);
         }
         session.channelActive(channel.pipeline().context(session));
         if (begun != null && !begun.applyTo(session, servicesOf(channel))) {
@@ -267,10 +272,9 @@ public final class StandaloneSessions {
     /** The requests that were answered before have run again. */
     private void complete(ClientSession session, SessionState begun) {
         begun.complete(session);
-        if (begun.subscribed()) {
-            subscribers.complete(session);
-        } else {
-            subscribers.goBefore(session);
+        if (!begun.broughtScripts().isEmpty()) {
+            order.begin();
         }
+        arrivals.complete(session, begun);
     }
 }

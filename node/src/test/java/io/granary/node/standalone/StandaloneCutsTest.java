@@ -96,6 +96,37 @@ class StandaloneCutsTest {
         }
     }
 
+    /** The first client that the old owner lets go takes the scripts with it. It has come through a node that is cut off. */
+    @Simulated
+    void aConnectionThatOutlivesAnElectionKeepsItsScripts() {
+        try (Jedis first = clientOf(otherThan(owner)); Jedis client = clientAfter(first, owner)) {
+            String script = client.scriptLoad("return 7");
+            cuts.isolate(owner);
+            await().atMost(PATIENCE).until(() -> !owner.view().ok() && cluster.node(3).view().isMine(0));
+            cuts.heal();
+            assertThat(client.evalsha(script)).isEqualTo(7L);
+        }
+    }
+
+    /** The old owner gives the first client back with the scripts, but the node of this client cannot reach the new owner. */
+    @Simulated
+    void aConnectionDoesNotContinueAtAnOwnerThatTheScriptsDoNotReach() {
+        EmbeddedNode lonely = cluster.node(4);
+        try (Jedis first = clientOf(lonely); Jedis client = clientAfter(first, owner)) {
+            String script = client.scriptLoad("return 7");
+            cuts.cut(lonely, cluster.node(3));
+            new OwnerChanges(cluster).failOver();
+            assertThatThrownBy(() -> client.evalsha(script))
+                    .isInstanceOf(JedisConnectionException.class).hasMessageNotContaining("timed out");
+        }
+    }
+
+    /** A client of the node, whose session begins after that of the first client. */
+    private Jedis clientAfter(Jedis first, EmbeddedNode node) {
+        first.ping();
+        return clientOf(node);
+    }
+
     /** The cluster keeps the owner, because all other nodes reach it. A client would wait for ever. */
     @Simulated
     void aClientDoesNotWaitForAnOwnerThatItsNodeCannotReach() {
