@@ -3,6 +3,7 @@ package io.granary.tools.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.simulation.Simulated;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -14,7 +15,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How commands wait until all nodes have what was restored. */
@@ -38,7 +38,7 @@ class ArrivalTest {
     }
 
     /** Otherwise a long copy would leave no time for it. */
-    @Test
+    @Simulated
     void theTimeForReplicasBeginsWhenACopyIsWritten(@TempDir Path folder) throws IOException {
         try (EmbeddedCluster source = EmbeddedCluster.start(1);
                 EmbeddedCluster target = EmbeddedCluster.startWithReplicas(1, 1, "--repl-diskless-sync-delay", "0")) {
@@ -63,7 +63,7 @@ class ArrivalTest {
     }
 
     /** A restoration can take hours, and the data is there. */
-    @Test
+    @Simulated
     void aPrimaryThatHasFailedMeanwhileIsAProblemButNoError() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2)) {
             Survey before = survey(cluster);

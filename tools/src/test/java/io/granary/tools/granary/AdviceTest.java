@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,7 +74,7 @@ class AdviceTest extends EmbeddedStories {
         Run.expecting(0, "check", cluster.node(0).address());
     }
 
-    @Test
+    @Simulated
     @Tag("system")
     void aLostShardIsServedAgainByBothNodesOrByItsReplica() throws IOException {
         cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-replica-no-failover", "yes");

@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code check}, {@code info} and {@code fix} on a cluster of three primaries with a third of the slots each. */
@@ -24,7 +24,7 @@ class CheckVerbTest extends EmbeddedStories {
         any = cluster.node(1).address();
     }
 
-    @Test
+    @Simulated
     void aSoundClusterIsOk() throws IOException {
         assertThat(Run.expecting(0, "check", any).out()).contains("The cluster is ok: 3 primaries, 0 replicas");
         JsonNode facts = Run.expecting(0, "check", "127.0.0.1", Integer.toString(cluster.node(0).port()), "--json").json();
@@ -37,7 +37,7 @@ class CheckVerbTest extends EmbeddedStories {
         assertThat(Run.expecting(3, "check", any, "--replicas", "1").out()).contains("has 0 replicas, not 1");
     }
 
-    @Test
+    @Simulated
     void theNodeMayBeNamedAsForRedisCli() {
         String port = Integer.toString(cluster.node(0).port());
         Run.expecting(0, "check", "-h", "127.0.0.1", "-p", port);
@@ -46,7 +46,7 @@ class CheckVerbTest extends EmbeddedStories {
     }
 
     /** As after del-node. */
-    @Test
+    @Simulated
     void aNodeOutsideAnyClusterIsGivenNoSlots(@TempDir Path folder) {
         try (EmbeddedCluster other = EmbeddedCluster.unformed(1)) {
             String alone = other.node(0).address();
@@ -61,7 +61,7 @@ class CheckVerbTest extends EmbeddedStories {
         }
     }
 
-    @Test
+    @Simulated
     void infoCountsKeysAndSlots() throws IOException {
         tell(0, "SET", "{06S}1", "value");   // slot 0
 
@@ -73,7 +73,7 @@ class CheckVerbTest extends EmbeddedStories {
     }
 
     /** Another node answers where it was, and soon the others know no address of it: its slots are not given up for that. */
-    @Test
+    @Simulated
     void aPrimaryWhosePlaceWasTakenIsDownAndNotForgotten() throws IOException {
         String lost = id(2);
         cluster.node(2).stop();
@@ -86,7 +86,7 @@ class CheckVerbTest extends EmbeddedStories {
         assertThat(Run.expecting(1, "del-node", any, lost).err()).contains(lost + " owns 5462 slots");
     }
 
-    @Test
+    @Simulated
     void aNodeThatIsDownIsAProblem() throws IOException {
         String down = cluster.node(2).address();
         cluster.node(2).stop();
@@ -104,7 +104,7 @@ class CheckVerbTest extends EmbeddedStories {
         assertThat(Run.expecting(1, "call", any, "PING").out()).contains("PONG").contains(down + ": ");
     }
 
-    @Test
+    @Simulated
     void openSlotsAreFoundAndClosed() throws IOException {
         tell(0, "CLUSTER", "SETSLOT", 10, "MIGRATING", id(1));
         tell(2, "CLUSTER", "SETSLOT", 11, "IMPORTING", id(0));
@@ -123,7 +123,7 @@ class CheckVerbTest extends EmbeddedStories {
         Run.expecting(0, "check", any);
     }
 
-    @Test
+    @Simulated
     void aMoveWithoutKeysIsFinished() throws IOException {
         tell(0, "CLUSTER", "SETSLOT", 10, "MIGRATING", id(1));
         tell(1, "CLUSTER", "SETSLOT", 10, "IMPORTING", id(0));
@@ -135,7 +135,7 @@ class CheckVerbTest extends EmbeddedStories {
     }
 
     /** As with keys of a newer Redis, whose format an older one does not read: here the target's memory is full. */
-    @Test
+    @Simulated
     void aMoveWhoseTargetRefusesTheKeysIsTakenBack() throws IOException {
         for (int key = 0; key < 3; key++) {
             tell(0, "SET", "{06S}" + key, "value");   // slot 0
@@ -153,7 +153,7 @@ class CheckVerbTest extends EmbeddedStories {
         assertThat(tell(1, "DBSIZE")).isEqualTo("0");
     }
 
-    @Test
+    @Simulated
     void aMoveThatIsUnderWayIsShownAndIsNoProblem() throws IOException {
         tell(0, "SET", "{06S}1", "value");   // slot 0
         tell(0, "CONFIG", "SET", "rdb-key-save-delay", "60000000");
@@ -173,7 +173,7 @@ class CheckVerbTest extends EmbeddedStories {
     }
 
     /** The check advises this if the memory of a node is full. */
-    @Test
+    @Simulated
     void aSlotThatHasAllDataCannotBeDivided() throws IOException {
         assertThat(Run.expecting(0, "rebalance", any, "--by", "memory").out()).contains("There is nothing to rebalance by memory");
         tell(0, "SET", "{06S}1", "value");   // slot 0
@@ -183,7 +183,7 @@ class CheckVerbTest extends EmbeddedStories {
         assertThat(Run.expecting(0, "rebalance", any).out()).contains("Nothing to move: no primary is off by more than 2.0 %");
     }
 
-    @Test
+    @Simulated
     void slotsWithoutAnOwnerGoToWhoHasTheirKeys() throws IOException {
         tell(2, "SET", "foo", "bar");   // slot 12182
         // the owner of each slot comes first, because its next message would claim the slot again

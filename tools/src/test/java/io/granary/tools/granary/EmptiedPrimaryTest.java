@@ -4,14 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.simulation.Simulated;
 import io.granary.tools.client.Address;
 import java.io.IOException;
-import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A primary that gives its last slot away becomes a replica, and answers LOADING while it gets the data of its primary. */
 @Tag("system")
@@ -25,7 +22,7 @@ class EmptiedPrimaryTest extends EmbeddedStories {
                 "--loading-process-events-interval-bytes", "1024", "--key-load-delay", "5000");
     }
 
-    @Test
+    @Simulated
     void itIsEmptiedAndStaysSo() throws IOException {
         String any = cluster.node(1).address();
         Keys keys = Keys.write(Address.parse(any), KEYS);
@@ -39,16 +36,22 @@ class EmptiedPrimaryTest extends EmbeddedStories {
         keys.assertIntact();
     }
 
-    /** An operator removes the node right after the rebalance, and names another node or only this one. */
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void itIsRemovedAndResetAlthoughItLoads(boolean namesAnother) throws IOException {
+    @Simulated
+    void itIsRemovedAndResetAlthoughItLoads() throws IOException {
+        removeWhileItLoads(true);
+    }
+
+    @Simulated
+    void itIsAlsoRemovedIfTheOperatorNamesNoOtherNode() throws IOException {
+        removeWhileItLoads(false);
+    }
+
+    private void removeWhileItLoads(boolean namesAnother) throws IOException {
         String any = cluster.node(1).address();
         String emptied = cluster.node(0).address();
         Keys keys = Keys.write(Address.parse(any), KEYS);
         Run.expecting(0, "rebalance", any, "--weight", emptied + "=0");
-        await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10))
-                .until(() -> tell(0, "INFO", "persistence").contains("\nloading:1") || tell(0, "INFO", "replication").contains("link_status:up"));
+        await().until(() -> tell(0, "INFO", "persistence").contains("\nloading:1"));
 
         Run removed = namesAnother ? Run.expecting(0, "del-node", any, emptied, "--json") : Run.expecting(0, "del-node", emptied, "--json");
 

@@ -1,27 +1,20 @@
 package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.node.embedded.EmbeddedNode;
-import java.time.Duration;
+import io.granary.node.simulation.Simulated;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** With one of two primaries no replica can be elected, so the operator has to promote one. */
-@Timeout(120)
 @Tag("system")
 class LostMajorityTest extends EmbeddedStories {
 
-    @Test
+    @Simulated
     void fixNamesTheCommandThatPromotesAReplica() {
         cluster = EmbeddedCluster.startWithReplicas(2, 1, "--repl-diskless-sync-delay", "0");
         String any = cluster.node(0).address();
         String down = cluster.node(1).address();
-        // a replica without data would refuse to take over
-        await().atMost(Duration.ofSeconds(60)).until(() -> cluster.nodes().stream().allMatch(EmbeddedNode::isInSync));
         String replica = cluster.nodes().stream().filter(node -> cluster.node(1).id().equals(node.view().myself().primary()))
                 .findFirst().orElseThrow().address();
         cluster.node(1).stop();

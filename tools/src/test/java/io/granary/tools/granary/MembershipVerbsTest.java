@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
@@ -12,7 +13,6 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /** {@code failover}, {@code add-node} and {@code del-node} on three primaries with a replica each. */
 @Tag("system")
@@ -44,7 +44,7 @@ class MembershipVerbsTest {
         return tell(node, "INFO", "replication").lines().filter(line -> line.startsWith("role:")).findFirst().orElseThrow();
     }
 
-    @Test
+    @Simulated
     void aReplicaTakesOverAndThePrimaryItNamesFollowsIt() throws IOException {
         EmbeddedNode primary = cluster.node(1);
         EmbeddedNode replica = cluster.node(4);
@@ -64,7 +64,7 @@ class MembershipVerbsTest {
         assertThat(role(primary)).isEqualTo("role:master");
     }
 
-    @Test
+    @Simulated
     void replicasExchangeTheirPrimariesUntilNoShardLiesInOneZone() throws IOException {
         for (int i = 0; i < 6; i++) {
             tell(cluster.node(i), "CONFIG", "SET", "availability-zone", List.of("a", "b", "c").get(i % 3));
@@ -77,7 +77,7 @@ class MembershipVerbsTest {
         assertThat(Run.expecting(0, "check", any).out()).doesNotContain("zone");
     }
 
-    @Test
+    @Simulated
     void aReplicaIsForcedWhereThePrimaryIsDown() throws IOException {
         EmbeddedNode replica = cluster.node(5);
         // it would do so by itself soon
@@ -89,7 +89,7 @@ class MembershipVerbsTest {
         assertThat(role(replica)).isEqualTo("role:master");
     }
 
-    @Test
+    @Simulated
     void aHostIsOnlyClearedIfEveryShardHasAReplicaElsewhere() throws IOException {
         for (String host : new String[] {"127.0.0.1", "localhost"}) {
             assertThat(Run.expecting(3, "failover", any, "--all-of", host).err())
@@ -101,7 +101,7 @@ class MembershipVerbsTest {
         assertThat(Run.expecting(1, "failover", any, "0123456789").err()).contains("no node 0123456789 in this cluster");
     }
 
-    @Test
+    @Simulated
     void aNodeComesAsAPrimaryGetsReplicasAndGoesAgain() throws IOException {
         try (EmbeddedCluster fresh = EmbeddedCluster.unformed(2, "--repl-diskless-sync-delay", "0")) {
             EmbeddedNode primary = fresh.node(0);
@@ -128,20 +128,20 @@ class MembershipVerbsTest {
         }
     }
 
-    @Test
+    @Simulated
     void whoWasJustRemovedMayBeAddedAgainAndAgain() throws IOException {
         try (EmbeddedCluster fresh = EmbeddedCluster.unformed(1)) {
             String node = fresh.node(0).address();
             Run.expecting(0, "add-node", node, any);
             Run.expecting(0, "del-node", any, node);
             for (int i = 0; i < 2; i++) {
-                assertThat(Run.expecting(1, "add-node", node, any, "--timeout", "3").err())
+                assertThat(Run.expecting(1, "add-node", node, any, "--timeout", "1").err())
                         .contains("one that was removed is let in again a minute later");
             }
         }
     }
 
-    @Test
+    @Simulated
     void whoHasForgottenTheClusterIsNoMemberThoughItIsKnown() throws IOException {
         EmbeddedNode replica = cluster.node(3);
         tell(replica, "CLUSTER", "RESET");
@@ -151,7 +151,7 @@ class MembershipVerbsTest {
         assertThat(tell(replica, "CLUSTER", "INFO")).contains("cluster_known_nodes:6");
     }
 
-    @Test
+    @Simulated
     void whoOwnsSlotsStaysAndWhoIsNotEmptyStaysOut() throws IOException {
         assertThat(Run.expecting(1, "del-node", any, cluster.node(2).address()).err())
                 .contains("owns 5462 slots").contains("granary reshard").contains("nothing was changed");
@@ -162,7 +162,7 @@ class MembershipVerbsTest {
         Run.expecting(0, "check", any);
     }
 
-    @Test
+    @Simulated
     void aReplicaGetsNoPrimaryThatIsTooLargeForIt() throws IOException {
         try (EmbeddedCluster fresh = EmbeddedCluster.unformed(2)) {
             String empty = fresh.node(0).address();
@@ -178,7 +178,7 @@ class MembershipVerbsTest {
         }
     }
 
-    @Test
+    @Simulated
     void aHostMayBeGivenByName() throws IOException {
         String seed = "localhost:" + cluster.node(0).port();
         EmbeddedNode replica = cluster.node(3);
@@ -189,7 +189,7 @@ class MembershipVerbsTest {
         Run.expecting(0, "del-node", seed, "localhost:" + cluster.node(4).port());
     }
 
-    @Test
+    @Simulated
     void aNodeThatIsDownIsForgotten() throws IOException {
         EmbeddedNode down = cluster.node(3);
         String id = down.id().hex();
@@ -200,7 +200,7 @@ class MembershipVerbsTest {
         assertThat(tell(cluster.node(1), "CLUSTER", "NODES")).doesNotContain(id);
     }
 
-    @Test
+    @Simulated
     void addNodeRefusesOpenSlotsButNotADeadReplica() throws IOException {
         try (EmbeddedCluster fresh = EmbeddedCluster.unformed(1, "--repl-diskless-sync-delay", "0")) {
             String newcomer = fresh.node(0).address();
@@ -215,7 +215,7 @@ class MembershipVerbsTest {
         }
     }
 
-    @Test
+    @Simulated
     void everyNodeIsAskedAndTold() throws IOException {
         JsonNode replies = Run.expecting(0, "call", any, "CLUSTER", "MYID", "--only-replicas", "--json").json()
                 .get("replies");

@@ -3,11 +3,11 @@ package io.granary.tools.granary;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.simulation.Simulated;
 import io.granary.tools.client.Address;
 import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /** A move whose snapshot takes longer than the CLI would wait for an answer: it gets on all the time, and tells so. */
 @Tag("system")
@@ -26,7 +26,7 @@ class SlowMoveTest extends EmbeddedStories {
         tell(0, "CONFIG", "SET", "rdb-key-save-delay", DELAY_MICROS);
     }
 
-    @Test
+    @Simulated
     void isWaitedForAndShowsHowFarItIs() throws IOException {
         Run done = Run.expecting(0, "reshard", cluster.node(1).address(), "--from", id(0), "--to", id(1), "--slots", "8192",
                 "--yes", "--timeout", "2");

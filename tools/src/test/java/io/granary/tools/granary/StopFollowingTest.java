@@ -4,27 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.simulation.Simulated;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.URI;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What an operator is told who ends a move, gives it up, or whose old server has failed. */
-@ExtendWith(Patience.class)
 class StopFollowingTest {
 
     private static final int TIMEOUT_MS = 30_000;
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private EmbeddedCluster cluster;
     private EmbeddedCluster server;
@@ -55,7 +49,7 @@ class StopFollowingTest {
         }
     }
 
-    @Test
+    @Simulated
     void theClusterKeepsItsKeysAndFollowsNoServerAfterwards() throws IOException {
         assertThat(Run.expecting(1, "follow", old, any).err()).contains("follows " + old + " already", "--stop");
         assertThat(Run.expecting(0, "following", any, "--stop", "--yes").out()).contains("follows no server any more");
@@ -66,7 +60,7 @@ class StopFollowingTest {
         }
     }
 
-    @Test
+    @Simulated
     void theCopyCanBeDeletedAndBegunAgain() throws IOException {
         Run.expecting(0, "following", any, "--stop", "--discard", "--yes");
         try (Connection connection = Connection.open(Address.parse(any), TIMEOUT_MS)) {
@@ -75,7 +69,7 @@ class StopFollowingTest {
         assertThat(Run.expecting(0, "follow", old, any).out()).contains("1 key copied");
     }
 
-    @Test
+    @Simulated
     void aTakeOverMovesTheWrites() throws IOException {
         assertThat(Run.expecting(0, "take-over", any).out()).contains("The old server refuses writes");
 
@@ -86,7 +80,7 @@ class StopFollowingTest {
         }
     }
 
-    @Test
+    @Simulated
     void aTakeOverWithoutTheOldServerSaysThatItIsMissing() {
         server.node(0).stop();
         await().until(() -> Run.of("following", any, "--json").json().path("links").path(0).path("lagMs").asInt() == -1);
@@ -94,26 +88,27 @@ class StopFollowingTest {
                 .doesNotContain("still copies");
     }
 
-    @Test
+    @Simulated
     void aDeadServerShowsInStatusCheckAndMetricsUntilTheStop() throws IOException {
-        await().atMost(TIMEOUT).untilAsserted(() ->
+        await().untilAsserted(() ->
                 assertThat(metrics()).contains("\ngranary_following_up 1\n", "\ngranary_following_lag_seconds "));
 
         server.node(0).stop();
 
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(Run.of("status", any).out())
+        await().untilAsserted(() -> assertThat(Run.of("status", any).out())
                 .contains("does not keep up with " + old, "no primary of the source was found", "--stop"));
         assertThat(Run.expecting(ExitCode.UNHEALTHY, "check", any, "--json").out()).contains("following-stalled");
         assertThat(metrics()).contains("\ngranary_following_up 0\n").doesNotContain("granary_following_lag_seconds");
 
         Run.expecting(0, "following", any, "--stop", "--yes");
         Run.expecting(0, "check", any);
-        assertThat(metrics()).doesNotContain("granary_following");
+        assertThat(metrics()).contains("granary_").doesNotContain("granary_following");
     }
 
     private String metrics() throws IOException {
-        try (InputStream page = URI.create("http://127.0.0.1:" + metricsPort + "/metrics").toURL().openStream()) {
-            return new String(page.readAllBytes(), StandardCharsets.UTF_8);
+        try (Socket socket = new Socket(Address.LOOPBACK, metricsPort)) {
+            socket.getOutputStream().write("GET /metrics HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.simulation.Simulated;
 import io.granary.slots.SlotRange;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -17,7 +18,6 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /** A slot that goes the classic way to a primary whose replica takes over meanwhile. */
 @Tag("system")
@@ -31,7 +31,7 @@ class TargetFailedOverTest extends EmbeddedStories {
         cluster = EmbeddedCluster.startWithReplicas(3, 1, "--repl-diskless-sync-delay", "0");
     }
 
-    @Test
+    @Simulated
     void theMoveFailsAndTheSlotKeepsItsOwner() throws IOException {
         String any = cluster.node(0).address();
         Survey before = Survey.spreadingFrom(List.of(Address.parse(any)), ACCESS);

@@ -6,26 +6,24 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** {@code granary undo} brings back the keys of all primaries, whatever has happened since FLUSHALL. */
 @Tag("system")
 class UndoVerbTest extends EmbeddedStories {
 
     private static final int KEYS = 3000;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final int TIMEOUT_MS = 5000;
 
     private String any;
     private Keys keys;
@@ -43,7 +41,7 @@ class UndoVerbTest extends EmbeddedStories {
                 .filter(node -> node.view().myself().primary().equals(cluster.node(0).id())).findFirst().orElseThrow();
     }
 
-    @Test
+    @Simulated
     void allKeysComeBack() throws IOException {
         startAndFlush();
         assertThat(Run.expecting(0, "undo", any, "--dry-run").out()).isEqualTo("3,000 deleted keys can come back\n");
@@ -59,7 +57,7 @@ class UndoVerbTest extends EmbeddedStories {
         assertThat(Run.expecting(0, "undo", any).out()).contains("0 keys are back").contains("No node has deleted keys any more. Restore a backup: granary restore " + any + " FOLDER");
     }
 
-    @Test
+    @Simulated
     void newPrimariesBringTheKeysBack() throws IOException {
         startAndFlush();
         Run.expecting(0, "failover", any, any);
@@ -70,7 +68,7 @@ class UndoVerbTest extends EmbeddedStories {
         keys.assertIntact();
     }
 
-    @Test
+    @Simulated
     void keysOfMovedSlotsGoToTheirPresentOwner() throws IOException {
         startAndFlush();
         // slots 0 to 99 belong to the first node
@@ -81,22 +79,22 @@ class UndoVerbTest extends EmbeddedStories {
     }
 
     /** The new primary has restarted since the flush, and its replica is the last node with the keys. */
-    @Test
+    @Simulated
     void aReplicaBringsBackTheKeysThatItsPrimaryHasLost() throws IOException {
         startAndFlush();
         EmbeddedNode replica = replicaOfFirst();
         replica.stop();
         replica.start();
-        await().atMost(PATIENCE).until(replica::isInSync);
+        cluster.awaitOk();
         Run.expecting(0, "failover", any, replica.address());
-        await().atMost(PATIENCE).until(() -> cluster.node(0).isInSync());
+        await().until(() -> cluster.node(0).isInSync());
 
         assertThat(Run.expecting(0, "undo", any).out()).isEqualTo("3,000 keys are back\n");
         keys.assertIntact();
     }
 
     /** Two replicas have the deleted keys, and their primary does not. The first undo takes them from one of the two. */
-    @Test
+    @Simulated
     void keysThatCameFromAReplicaDoNotComeFromAnotherOneAgain() throws IOException {
         cluster = EmbeddedCluster.startWithReplicas(1, 2, "--repl-diskless-sync-delay", "0");
         any = cluster.node(0).address();
@@ -104,10 +102,10 @@ class UndoVerbTest extends EmbeddedStories {
         tell(0, "FLUSHALL");
         cluster.node(1).stop();
         cluster.node(1).start();
-        await().atMost(PATIENCE).until(cluster.node(1)::isInSync);
+        cluster.awaitOk();
         Run.expecting(0, "failover", any, cluster.node(1).address());
         for (int replica : new int[] {0, 2}) {
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(tell(replica, "INFO", "replication"))
+            await().untilAsserted(() -> assertThat(tell(replica, "INFO", "replication"))
                     .contains("master_port:" + cluster.node(1).port(), "master_link_status:up"));
         }
         assertThat(Run.expecting(0, "undo", any).out()).isEqualTo("1 key is back\n");
@@ -117,8 +115,7 @@ class UndoVerbTest extends EmbeddedStories {
     }
 
     /** The new primary has the same deleted keys as the former one, which brings them back. */
-    @Test
-    @Timeout(120)
+    @Simulated
     void keysThatWereDeletedAfterAnUndoWithAFailoverStayAway() throws IOException {
         startAndFlush();
         EmbeddedNode replica = replicaOfFirst();
@@ -126,16 +123,12 @@ class UndoVerbTest extends EmbeddedStories {
                 .filter(name -> cluster.node(0).view().isMine(Slot.of(name.getBytes(StandardCharsets.US_ASCII)))).findFirst().orElseThrow();
         tell(0, "CLIENT", "PAUSE", "60000", "WRITE");
         CompletableFuture<Run> undo = CompletableFuture.supplyAsync(() -> Run.of("undo", any));
-        await().atMost(PATIENCE).until(() -> isUndoing(any));
+        await().until(() -> isUndoing(any));
         Run.expecting(0, "failover", any, replica.address());
         tell(0, "CLIENT", "UNPAUSE");
         undo.join();
         int owner = cluster.nodes().indexOf(replica);
-        // a slow machine may need more time for the failover than the undo waits
-        while (tell(owner, "EXISTS", key).equals("0")) {
-            Run.of("undo", any);
-        }
-        tell(owner, "DEL", key);
+        assertThat(tell(owner, "DEL", key)).as("the undo has brought the key back").isEqualTo("1");
 
         Run.expecting(0, "undo", any);
 
@@ -143,7 +136,7 @@ class UndoVerbTest extends EmbeddedStories {
     }
 
     private static boolean isUndoing(String node) throws IOException {
-        try (Connection connection = Connection.open(Address.parse(node), (int) PATIENCE.toMillis())) {
+        try (Connection connection = Connection.open(Address.parse(node), TIMEOUT_MS)) {
             List<Frame> status = connection.call("UNDO", "STATUS").items();
             int running = status.stream().map(Frame::text).toList().indexOf("running");
             return status.get(running + 1).text().equals("1");
@@ -151,7 +144,7 @@ class UndoVerbTest extends EmbeddedStories {
     }
 
     /** The replicas of these nodes never forget their deleted keys. */
-    @Test
+    @Simulated
     void keysThatWereDeletedAfterAnUndoStayAway() throws IOException {
         cluster = EmbeddedCluster.startWithReplicas(1, 1, "--repl-diskless-sync-delay", "0", "--rename-command", "MEMORY", "");
         any = cluster.node(0).address();
@@ -164,21 +157,23 @@ class UndoVerbTest extends EmbeddedStories {
     }
 
     /** The restarts would lose the deleted keys. */
-    @Test
+    @Simulated
     void anUpgradeBeginsOnlyWithoutDeletedKeys() throws IOException {
         startAndFlush();
-        String[] upgrade = {"upgrade", any, "--run", ": {node}", "--timeout", "2"};
-        assertThat(Run.expecting(3, upgrade).err()).containsPattern("granary undo 127.0.0.1:\\d+ undoes it").contains("No node was restarted");
+        // the next check of the upgrade refuses this setting, so no command runs
+        Run.expecting(0, "call", any, "CONFIG", "SET", "min-replicas-to-write", "1");
+        String[] upgrade = {"upgrade", any, "--run", ": {node}", "--ignore-unsaved"};
+        assertThat(Run.expecting(3, upgrade).err()).containsPattern("granary undo 127.0.0.1:\\d+ undoes it")
+                .contains("No node was restarted");
 
         Run.expecting(0, "undo", any);
 
-        // the command restarts nothing
-        assertThat(Run.expecting(3, upgrade).err()).contains("has not restarted");
+        assertThat(Run.expecting(3, upgrade).err()).contains("with min-replicas-to-write 1");
         keys.assertIntact();
 
         Run.expecting(0, "call", any, "FLUSHALL", "--only-primaries");
         assertThat(Run.expecting(3, upgrade).err()).containsPattern("granary call 127.0.0.1:\\d+ MEMORY PURGE accepts it");
         Run.expecting(0, "call", any, "MEMORY", "PURGE");
-        assertThat(Run.expecting(3, upgrade).err()).contains("has not restarted");
+        assertThat(Run.expecting(3, upgrade).err()).contains("with min-replicas-to-write 1");
     }
 }

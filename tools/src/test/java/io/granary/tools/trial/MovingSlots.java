@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 
 /**
@@ -25,12 +26,11 @@ import org.junit.jupiter.api.AfterEach;
  */
 abstract class MovingSlots {
 
-    static final Duration PATIENCE = Duration.ofSeconds(60);
     /** A value that goes in pieces is longer than this. */
     static final int CHUNK_BYTES = 512 * 1024;
     /** Keys, which a move looks at only behind a turn whether it shall go on. */
     private static final int MORE_THAN_A_TURN = 5000;
-    private static final int TIMEOUT_MS = 20_000;
+    private static final int TIMEOUT_MS = 60_000;
 
     EmbeddedCluster cluster;
     private final List<Connection> connections = new ArrayList<>();
@@ -83,7 +83,7 @@ abstract class MovingSlots {
     }
 
     static void awaitState(Connection node, String state) {
-        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(5)).untilAsserted(() -> {
+        await().atMost(Duration.ofMillis(TIMEOUT_MS)).untilAsserted(() -> {
             List<Map<String, String>> jobs = jobs(node);
             assertThat(jobs).isNotEmpty().allSatisfy(job ->
                     assertThat(job.get("state")).as(job.toString()).isIn("success", "failed", "cancelled"));
@@ -92,11 +92,8 @@ abstract class MovingSlots {
     }
 
     static long keysIn(Connection node, int first, int last) throws IOException {
-        long keys = 0;
-        for (int slot = first; slot <= last; slot++) {
-            keys += Long.parseLong(node.text("CLUSTER", "COUNTKEYSINSLOT", slot));
-        }
-        return keys;
+        return node.callAll(IntStream.rangeClosed(first, last).mapToObj(slot -> new Object[] {"CLUSTER", "COUNTKEYSINSLOT", slot}).toList())
+                .stream().mapToLong(count -> Long.parseLong(count.text())).sum();
     }
 
     static List<String> keys(String prefix, int count, IntPredicate slots) {
@@ -111,24 +108,16 @@ abstract class MovingSlots {
     }
 
     static void fill(Connection node, List<String> keys) throws IOException {
-        for (String key : keys) {
-            node.send("SET", key, "value of " + key);
-        }
-        for (int i = 0; i < keys.size(); i++) {
-            node.receive();
-        }
+        assertThat(node.callAll(keys.stream().map(key -> new Object[] {"SET", key, "value of " + key}).toList())).noneMatch(Frame::isError);
     }
 
     static List<String> digests(Connection node, List<String> keys) throws IOException {
-        List<String> digests = new ArrayList<>();
-        for (String key : keys) {
-            digests.add(((Frame.Array) node.call("DEBUG", "DIGEST-VALUE", key)).items().getFirst().text());
-        }
-        return digests;
+        return node.callAll(keys.stream().map(key -> new Object[] {"DEBUG", "DIGEST-VALUE", key}).toList()).stream()
+                .map(reply -> ((Frame.Array) reply).items().getFirst().text()).toList();
     }
 
     void awaitOwner(int slot, int owner) {
-        await().atMost(PATIENCE).until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning).allMatch(
+        await().until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning).allMatch(
                 node -> node.view().owner(slot) != null && node.view().owner(slot).id().hex().equals(id(owner))));
     }
 
@@ -138,7 +127,7 @@ abstract class MovingSlots {
         fill(source, keys);
         source.call("CONFIG", "SET", "rdb-key-save-delay", 10_000_000);
         source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 1000, "NODE", id(1));
-        await().atMost(PATIENCE).until(() -> keysIn(target, 0, 1000) > 0);
+        await().until(() -> keysIn(target, 0, 1000) > 0);
         assertThat(jobs(source).getFirst()).containsEntry("state", "snapshotting");
         assertThat(keysIn(target, 0, 1000)).isLessThan(keys.size());
         return keys;

@@ -3,6 +3,7 @@ package io.granary.tools.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Connection;
@@ -12,7 +13,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /** A move that ends early, for whatever reason, leaves the slots where they were and nothing at the target. */
 @Tag("system")
@@ -37,18 +37,17 @@ class SlotMovesCutShortTest extends MovingSlots {
     }
 
     private void assertNothingHasMoved(List<String> keys) throws IOException {
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             assertThat(jobs(target).getFirst().get("state")).isEqualTo("failed");
             assertThat(keysIn(target, 0, 1000)).isZero();
         });
-        for (String key : keys) {
-            assertThat(source.text("GET", key)).isEqualTo("value of " + key);
-        }
+        assertThat(source.callAll(keys.stream().map(key -> new Object[] {"GET", key}).toList())).map(Frame::text)
+                .isEqualTo(keys.stream().map(key -> "value of " + key).toList());
         assertThat(source.text("DBSIZE")).isEqualTo(Integer.toString(keys.size()));
         awaitOwner(0, 0);
     }
 
-    @Test
+    @Simulated
     void aMoveCanBeCancelledAndBegunAgain() throws IOException {
         List<String> keys = beginAMoveThatStandsStill(0);
         assertThat(refusal(source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 7, 7, "NODE", id(2)))
@@ -62,7 +61,7 @@ class SlotMovesCutShortTest extends MovingSlots {
         assertThat(target.text("GET", keys.getFirst())).isEqualTo("value of " + keys.getFirst());
     }
 
-    @Test
+    @Simulated
     void aCutLinkEndsTheMoveOnBothSides() throws IOException {
         List<String> keys = beginAMoveThatStandsStill(0);
         target.call("CLIENT", "KILL", "TYPE", "master");
@@ -72,7 +71,7 @@ class SlotMovesCutShortTest extends MovingSlots {
         assertNothingHasMoved(keys);
     }
 
-    @Test
+    @Simulated
     void aFlushEndsMovesOnEitherSide() throws IOException {
         List<String> keys = beginAMoveThatStandsStill(0);
         target.call("FLUSHALL");
@@ -88,7 +87,7 @@ class SlotMovesCutShortTest extends MovingSlots {
         assertThat(target.text("DBSIZE")).isEqualTo("0");
     }
 
-    @Test
+    @Simulated
     void whatAFileHoldsOfAMoveIsRemovedAfterARestart() throws IOException {
         List<String> keys = beginAMoveThatStandsStill(0);
         target.call("SAVE");
@@ -97,7 +96,7 @@ class SlotMovesCutShortTest extends MovingSlots {
         awaitState(source, "failed");
         cluster.node(1).start();
         Connection again = connect(1);
-        await().atMost(PATIENCE).until(() -> cluster.node(1).view().ok());
+        await().until(() -> cluster.node(1).view().ok());
         assertThat(keysIn(again, 0, 1000)).isZero();
         assertThat(((Frame.Array) again.call("KEYS", "*")).items()).isEmpty();
         assertThat(cluster.node(1).view().importing()).isEmpty();
@@ -106,20 +105,20 @@ class SlotMovesCutShortTest extends MovingSlots {
         awaitOwner(0, 0);
     }
 
-    @Test
+    @Simulated
     void aReplicaThatIsPromotedInTheMiddleRemovesWhatHasCome() throws IOException {
         beginAMoveThatStandsStill(1);
         Connection replica = connect(4);
-        await().atMost(PATIENCE).until(() -> keysIn(replica, 0, 1000) > 0);
+        await().until(() -> keysIn(replica, 0, 1000) > 0);
         assertThat(replica.text("DBSIZE")).as("replicas hide it, too").isEqualTo("0");
         cluster.node(1).stop();
         source.call("CONFIG", "SET", "rdb-key-save-delay", 0);
         awaitState(source, "failed");
-        await().atMost(PATIENCE).until(() -> cluster.node(4).view().myself().isPrimary() && keysIn(replica, 0, 1000) == 0);
+        await().until(() -> cluster.node(4).view().myself().isPrimary() && keysIn(replica, 0, 1000) == 0);
         awaitOwner(0, 0);
     }
 
-    @Test
+    @Simulated
     void aSourceThatIsReplacedGivesTheMoveUp() throws IOException {
         List<String> keys = beginAMoveThatStandsStill(1);
         connect(3).call("CLUSTER", "FAILOVER");
@@ -130,7 +129,7 @@ class SlotMovesCutShortTest extends MovingSlots {
         assertThat(connect(3).text("DBSIZE")).isEqualTo(Integer.toString(keys.size()));
     }
 
-    @Test
+    @Simulated
     void aTargetWithoutRoomRefusesAndKeepsWhatItHas() throws IOException {
         begin(0);
         String own = keys("own:", 1, slot -> slot > 6000 && slot < 10_000).getFirst();
@@ -150,7 +149,7 @@ class SlotMovesCutShortTest extends MovingSlots {
         assertThat(source.text("DBSIZE")).isEqualTo("40");
     }
 
-    @Test
+    @Simulated
     void writersThatOutpaceTheLinkEndTheMove() throws IOException {
         begin(0);
         source.call("CONFIG", "SET", "client-output-buffer-limit", "replica 3mb 0 0");
@@ -160,7 +159,7 @@ class SlotMovesCutShortTest extends MovingSlots {
         assertThat(jobs(source).getFirst().get("message")).contains("client-output-buffer-limit");
     }
 
-    @Test
+    @Simulated
     void writersInSlotsThatAreYetToComeDoNotOutpaceTheLink() throws IOException {
         begin(0);
         source.call("CONFIG", "SET", "client-output-buffer-limit", "replica 3mb 0 0");

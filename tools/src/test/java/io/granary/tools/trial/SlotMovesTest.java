@@ -3,25 +3,26 @@ package io.granary.tools.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
-import io.granary.slots.keyspace.AccessClock;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Slots move from primary to primary with all their data, while clients go on. */
 @Tag("system")
 class SlotMovesTest extends MovingSlots {
 
     private static final int BIG_BYTES = 50_000_000;
+    private static final long PACE_NANOS = 500_000;
+    private static final long PAUSE_MICROS_MAX = 500_000;
 
-    @Test
+    @Simulated
     void severalRangesMoveToSeveralNodesUnderLoad() throws IOException {
         start(3, 0);
         IntPredicate moving = slot -> slot <= 1000 || slot >= 2000 && slot <= 2100 || slot == 3000;
@@ -29,24 +30,24 @@ class SlotMovesTest extends MovingSlots {
         Connection source = connect(0);
         fill(source, keys);
         List<String> before = digests(source, keys);
-        try (CheckedLoad load = CheckedLoad.start(addresses(), moving, 3, 200, 0)) {
-            await().atMost(PATIENCE).until(() -> load.count() > 1000);
+        try (CheckedLoad load = CheckedLoad.start(addresses(), moving, 3, 200, PACE_NANOS)) {
+            await().until(() -> load.count() > 1000);
             assertThat(source.text("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 500, 501, 1000, "NODE", id(1),
                     "SLOTSRANGE", 2000, 2100, 3000, 3000, "NODE", id(2))).isEqualTo("OK");
-            await().atMost(PATIENCE).until(() -> jobs(source).stream().allMatch(job -> job.get("state").equals("success")));
+            await().until(() -> jobs(source).stream().allMatch(job -> job.get("state").equals("success")));
             long then = load.count();
-            await().atMost(PATIENCE).until(() -> load.count() > then + 1000);
+            await().until(() -> load.count() > then + 1000);
             load.stop();
             assertThat(load.faults()).isEmpty();
         }
         assertThat(jobs(source)).extracting(job -> job.get("slot_ranges"))
                 .containsExactlyInAnyOrder("0-1000", "2000-2100 3000-3000");
         assertThat(jobs(source)).extracting(job -> Long.valueOf(job.get("write_pause_usec")))
-                .allSatisfy(pause -> assertThat(pause).isPositive().isLessThan(PATIENCE.toNanos() / 1000));
+                .allSatisfy(pause -> assertThat(pause).isPositive().isLessThan(PAUSE_MICROS_MAX));
         assertThat(digests(connect(1), keys)).isEqualTo(before);
         awaitOwner(1000, 1);
         awaitOwner(3000, 2);
-        await().atMost(PATIENCE).until(() -> keysIn(source, 0, 1000) + keysIn(source, 2000, 2100) == 0);
+        await().until(() -> keysIn(source, 0, 1000) + keysIn(source, 2000, 2100) == 0);
         assertThat(jobs(connect(1)).getFirst()).containsEntry("operation", "IMPORT").containsEntry("state", "success")
                 .containsEntry("source_node", id(0)).containsEntry("target_node", id(1))
                 .containsEntry("slot_ranges", "0-1000");
@@ -71,9 +72,22 @@ class SlotMovesTest extends MovingSlots {
         assertThat(Long.parseLong(target.text("PTTL", key))).isBetween(9_000_000L, 10_000_000L);
     }
 
-    @ParameterizedTest
-    @CsvSource({"allkeys-lru, IDLETIME, 5000", "allkeys-lfu, FREQ, 100", "allkeys-lfu, FREQ, 0"})
-    void whatWasLongUnusedOrUsedOftenIsSoAtTheTarget(String policy, String unit, long number) throws IOException {
+    @Simulated
+    void whatWasLongUnusedIsSoAtTheTarget() throws IOException {
+        moveUsedKeys("allkeys-lru", "IDLETIME", 5000);
+    }
+
+    @Simulated
+    void whatWasUsedOftenIsSoAtTheTarget() throws IOException {
+        moveUsedKeys("allkeys-lfu", "FREQ", 100);
+    }
+
+    @Simulated
+    void whatWasUsedRarelyDoesNotCountAsNewAtTheTarget() throws IOException {
+        moveUsedKeys("allkeys-lfu", "FREQ", 0);
+    }
+
+    private void moveUsedKeys(String policy, String unit, long number) throws IOException {
         start(3, 0);
         Connection source = connect(0);
         Connection target = connect(1);
@@ -90,21 +104,19 @@ class SlotMovesTest extends MovingSlots {
         source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 100, "NODE", id(1));
         awaitState(source, "success");
         for (String key : keys) {
-            // seconds may pass, and the counter falls by one a minute
-            assertThat(Long.parseLong(target.text("OBJECT", unit, key))).as(key)
-                    .isBetween(number - number / 10, number + 100);
-            assertThat(Long.parseLong(target.text("OBJECT", unit, key))).as(key).isNotEqualTo(AccessClock.LFU_INITIAL);
+            // the idle time grows during the move
+            assertThat(Long.parseLong(target.text("OBJECT", unit, key))).as(key).isBetween(number, number + 2);
         }
     }
 
-    @Test
+    @Simulated
     void aReplicaOfTheTargetHasEverythingWhenTheTargetDies() throws IOException {
         start(3, 1);
         Connection source = connect(0);
         List<String> keys = keys("still:", 3000, slot -> slot <= 1000);
         fill(source, keys);
         List<String> before = digests(source, keys);
-        try (CheckedLoad load = CheckedLoad.startConfirmed(addresses(), slot -> slot <= 1000, 2, 100, 500_000)) {
+        try (CheckedLoad load = CheckedLoad.startConfirmed(addresses(), slot -> slot <= 1000, 2, 100, PACE_NANOS)) {
             source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 1000, "NODE", id(1));
             awaitState(source, "success");
             load.stop();
@@ -115,7 +127,7 @@ class SlotMovesTest extends MovingSlots {
         assertThat(digests(connect(4), keys)).isEqualTo(before);
     }
 
-    @Test
+    @Simulated
     void anEmptyMoveIsQuickAndSoAreManyAtOnce() throws IOException {
         start(3, 0);
         Connection source = connect(0);
@@ -124,12 +136,12 @@ class SlotMovesTest extends MovingSlots {
             words.addAll(List.of("SLOTSRANGE", i * 100, i * 100 + 49, "NODE", id(1 + i % 2)));
         }
         source.call(words.toArray());
-        await().atMost(PATIENCE).until(() -> jobs(source).stream().allMatch(job -> job.get("state").equals("success")));
+        await().atMost(Duration.ofSeconds(2)).until(() -> jobs(source).stream().allMatch(job -> job.get("state").equals("success")));
         assertThat(jobs(source)).hasSize(8);
         awaitOwner(749, 2);
     }
 
-    @Test
+    @Simulated
     void whatIsOnItsWayIsHiddenFromClientsOfTheTarget() throws IOException {
         start(3, 0);
         Connection source = connect(0);
@@ -150,17 +162,17 @@ class SlotMovesTest extends MovingSlots {
         assertThat(target.text("DBSIZE")).isEqualTo(Integer.toString(keys.size()));
     }
 
-    @Test
+    @Simulated
     void aSnapshotOfTheSourceWaitsForTheMoveAndTheMoveForOthers() throws IOException {
         start(3, 0);
         Connection source = connect(0);
         List<String> keys = moveStuckInTheMiddle(source, connect(1));
         assertThat(refusal(source, "BGSAVE")).startsWith("ERR");
         source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 2000, 2000, "NODE", id(2));
-        await().atMost(PATIENCE).until(() -> jobs(source).getFirst().get("state").equals("waiting-to-snapshot"));
+        await().until(() -> jobs(source).getFirst().get("state").equals("waiting-to-snapshot"));
         source.call("CONFIG", "SET", "rdb-key-save-delay", 0);
         awaitState(source, "success");
-        await().atMost(PATIENCE).until(() -> jobs(source).stream().allMatch(job -> job.get("state").equals("success")));
+        await().until(() -> jobs(source).stream().allMatch(job -> job.get("state").equals("success")));
         assertThat(connect(1).text("DBSIZE")).isEqualTo(Integer.toString(keys.size()));
     }
 }
