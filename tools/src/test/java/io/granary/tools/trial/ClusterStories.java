@@ -1,16 +1,23 @@
 package io.granary.tools.trial;
 
+import io.granary.node.simulation.Simulation;
 import io.granary.tools.cluster.TestLauncher;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stories of one cluster of real processes: started before the first of them, ended after the last. */
+/**
+ * Stories of a cluster. All stories in real time share one cluster of real processes, which starts before the first of them and ends after
+ * the last. Each play of a simulated story gets a simulated cluster of its own.
+ */
 @Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class ClusterStories {
@@ -30,10 +37,27 @@ public abstract class ClusterStories {
     protected void prepare() throws IOException {}
 
     @BeforeAll
-    final void form(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path files) throws IOException {
+    final void useFolder(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path files) {
         folder = files;
-        cluster = start(Program.granary(TestLauncher.writeTo(folder)));
+    }
+
+    @BeforeEach
+    final void form() throws IOException {
+        if (cluster != null) {
+            return;
+        }
+        if (Simulation.isRunning()) {
+            folder = Files.createTempDirectory("nodes");
+        }
+        cluster = start(Simulation.isRunning() ? SimulatedMachine.GRANARY : Program.granary(TestLauncher.writeTo(folder)));
         prepare();
+    }
+
+    @AfterEach
+    final void endPlay() {
+        if (Simulation.isRunning()) {
+            end();
+        }
     }
 
     @AfterAll

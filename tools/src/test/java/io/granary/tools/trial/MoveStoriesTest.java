@@ -2,6 +2,8 @@ package io.granary.tools.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
 import io.granary.slots.SlotRange;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -14,8 +16,8 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -26,7 +28,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MoveStoriesTest extends ThreeShards {
 
     private static final SlotRange MOVED = new SlotRange(0, 999);
+    /** In real time, a move has to take so long that the test can see its moments. */
     private static final int KEYS = 20_000;
+    private static final int SIMULATED_KEYS = 4000;
     private static final int VALUE_BYTES = 1000;
     private static final int WARM_WRITES = 100;
     private static final int SECONDS = 90;
@@ -34,6 +38,9 @@ class MoveStoriesTest extends ThreeShards {
     private static final List<String> STATES = List.of(
             "connecting", "reading-establish-response", "waiting-to-snapshot", "snapshotting", "replicating",
             "waiting-to-pause", "failover-paused", "failover-granted", "success", "failed");
+    /** Parts of the data in percent, and states. */
+    private static final List<String> MOMENTS =
+            List.of("replicating", "failover-granted", "success", "10", "50", "90", "failover-paused");
 
     private SlotOwners owners;
     private TrialNode source;
@@ -49,26 +56,27 @@ class MoveStoriesTest extends ThreeShards {
         owners = new SlotOwners(cluster);
         source = owners.of(0);
         target = owners.anotherThan(0);
-        still = StillKeys.write(source, MOVED, KEYS, VALUE_BYTES);
+        still = StillKeys.write(source, MOVED, Simulation.isRunning() ? SIMULATED_KEYS : KEYS, VALUE_BYTES);
         try (Connection asked = source.connect()) {
             earlier = latest(asked).getOrDefault("name", "");
         }
     }
 
-    @ParameterizedTest
-    @CsvSource({"TARGET,50", "SOURCE,failover-paused"})
-    void aNodeDiesInTheMiddleOfAMove(Side victim, String moment) throws IOException {
-        killNode(victim, moment);
+    @Test
+    void theTargetDiesInTheMiddleOfAMove() throws IOException {
+        killNode(Side.TARGET, "50");
     }
 
-    @Tag("soak")
-    @ParameterizedTest
-    @CsvSource({
-        "SOURCE,10", "TARGET,10", "SOURCE,50", "SOURCE,90", "TARGET,90", "SOURCE,replicating", "TARGET,replicating",
-        "TARGET,failover-paused", "SOURCE,failover-granted", "TARGET,failover-granted", "SOURCE,success", "TARGET,success"
-    })
-    void aNodeDiesAtAnotherMoment(Side victim, String moment) throws IOException {
-        killNode(victim, moment);
+    @Simulated
+    void theSourceDiesWhileWritesArePaused() throws IOException {
+        killNode(Side.SOURCE, "failover-paused");
+    }
+
+    /** Fourteen seeds in a row play each moment for each side. */
+    @Simulated
+    void aNodeDiesAtAnyMoment() throws IOException {
+        long seed = Simulation.seed();
+        killNode(seed % 2 == 0 ? Side.SOURCE : Side.TARGET, MOMENTS.get(Math.floorMod(seed, MOMENTS.size())));
     }
 
     private void killNode(Side victim, String moment) throws IOException {

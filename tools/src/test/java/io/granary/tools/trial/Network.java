@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * sender, and a replica tells its primary the port on which it listens. Each rule holds for one direction of the traffic, on
  * connections that either node has opened. So a cut can be one-way.
  */
-public final class Network implements AutoCloseable {
+public final class Network implements Cables, AutoCloseable {
 
     /** What happens to the bytes from one node to another. */
     enum Fate {
@@ -60,12 +60,12 @@ public final class Network implements AutoCloseable {
 
     // ---- rules
 
-    /** From now on, the nodes {@code to} receive nothing from the nodes {@code from}. */
+    @Override
     public void cut(Collection<Integer> from, Collection<Integer> to) {
         rule(from, to, Fate.DROP);
     }
 
-    /** From now on, bytes from the nodes {@code from} to the nodes {@code to} are delayed until the network heals. */
+    @Override
     public void hold(Collection<Integer> from, Collection<Integer> to) {
         rule(from, to, Fate.HOLD);
     }
@@ -78,7 +78,7 @@ public final class Network implements AutoCloseable {
         }
     }
 
-    /** Removes all rules, so that all nodes reach each other again. */
+    @Override
     public void heal() {
         synchronized (this) {
             fates.clear();

@@ -50,7 +50,11 @@ public final class Partitions {
      * @param cluster with a {@link TrialCluster#network}
      */
     public static Story tell(TrialCluster cluster, Cut cut) throws IOException {
-        Network network = Objects.requireNonNull(cluster.network());
+        return tell(cluster, Objects.requireNonNull(cluster.network()), cut);
+    }
+
+    /** As the other method, for any cluster. */
+    static Story tell(TrialCluster cluster, Cables network, Cut cut) throws IOException {
         TrialNode victim = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(victim);
         String tag = TrialCluster.tagOf(victim);
@@ -84,7 +88,7 @@ public final class Partitions {
         return writer.errors("CLUSTERDOWN") + writer.errors("MOVED");
     }
 
-    private static void apply(Cut cut, Network network, int nodes, int victim) {
+    private static void apply(Cut cut, Cables network, int nodes, int victim) {
         List<Integer> one = List.of(victim);
         List<Integer> others = IntStream.range(0, nodes).filter(node -> node != victim).boxed().toList();
         switch (cut) {

@@ -4,21 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.simulation.Simulated;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.trial.Trials.Takeover;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.util.Collections;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** Three shards of real processes with {@code cluster-write-quorum majority}: every acknowledged write outlives its primary. */
+/** Three shards with {@code cluster-write-quorum majority}: every acknowledged write outlives its primary. */
 class QuorumStoriesTest extends ClusterStories {
 
     private static final int NODES = 6;
@@ -49,23 +49,16 @@ class QuorumStoriesTest extends ClusterStories {
         assertThat(story.loss().lost()).isZero();
     }
 
-    @Test
-    @Tag("soak")
-    void aPrimaryThatStandsStillLosesNothingEither() throws IOException {
-        assertThat(Trials.pause(cluster).loss().lost()).isZero();
-    }
-
     /** The old primary has no further change in its log, so it goes on with the new one at once, and has all that this acknowledges. */
-    @Test
+    @Simulated
     void aNewPrimaryThatEndsLosesNothingAlthoughSlotsArrived() throws IOException {
         killNewPrimary(300);
     }
 
+    @Simulated
     @Tag("soak")
-    @ParameterizedTest
-    @ValueSource(ints = {0, 30})
-    void aNewPrimaryEndsAtOnce(int livedMs) throws IOException {
-        killNewPrimary(livedMs);
+    void aNewPrimaryEndsAtOnce() throws IOException {
+        killNewPrimary(ThreadLocalRandom.current().nextInt(50));
     }
 
     private void killNewPrimary(int livedMs) throws IOException {
@@ -97,7 +90,7 @@ class QuorumStoriesTest extends ClusterStories {
         return Long.parseLong(node.info("stats").text("sync_partial_ok"));
     }
 
-    @Test
+    @Simulated
     void aWriteWaitsForTheReplicaThatMayBeElected() throws IOException {
         TrialNode primary = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(primary);
@@ -113,7 +106,7 @@ class QuorumStoriesTest extends ClusterStories {
         }
     }
 
-    @Test
+    @Simulated
     void aReplicaWhoseProcessHasEndedIsNotWaitedFor() throws IOException {
         TrialNode primary = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(primary);
@@ -126,14 +119,8 @@ class QuorumStoriesTest extends ClusterStories {
         }
     }
 
-    @Test
+    @Simulated
     void jobsOfTheStandaloneServerRunOnceAlthoughItsOwnerIsKilled() throws IOException {
         new JobQueueTrial(cluster).kill(2);
-    }
-
-    @Test
-    @Tag("soak")
-    void jobsOfTheStandaloneServerRunOnceInAHundredKills() throws IOException {
-        new JobQueueTrial(cluster).kill(Integer.getInteger("granary.kills", 100));
     }
 }

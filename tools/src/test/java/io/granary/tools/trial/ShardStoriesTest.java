@@ -3,25 +3,22 @@ package io.granary.tools.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
 import io.granary.tools.trial.Trials.Handover;
 import io.granary.tools.trial.Trials.Stale;
 import io.granary.tools.trial.Trials.Takeover;
 import java.io.IOException;
 import org.assertj.core.api.SoftAssertions;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Three shards of real processes under writing clients, told as numbered stories. Each leaves the cluster settled. What is
- * asserted is what was promised; how long it took is printed, and measured by {@code tools/bench/failover}.
+ * Three shards under writing clients. Each story leaves the cluster settled. The stories check the promises, and
+ * {@code tools/bench/failover} measures the times.
  */
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ShardStoriesTest extends ThreeShards {
 
     private static final int STALE_WRITES = 500;
@@ -53,7 +50,6 @@ class ShardStoriesTest extends ThreeShards {
     }
 
     @Test
-    @Order(1)
     void aPrimaryIsKilledAndItsReplicaTakesOver() throws IOException {
         TrialNode victim = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(victim);
@@ -62,29 +58,21 @@ class ShardStoriesTest extends ThreeShards {
         assertThat(replica.info("replication").number("connected_slaves")).isEqualTo(1);
     }
 
-    @Test
-    @Order(2)
+    @Simulated
     @Tag("soak")
     void aPrimaryStandsStillAndItsReplicaTakesOver() throws IOException {
-        pausePrimary();
-    }
-
-    private void pausePrimary() throws IOException {
         TrialNode victim = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(victim);
         survives(withShortNodeTimeout(() -> Trials.pause(cluster)));
         assertThat(cluster.ownerOf(victim)).isSameAs(replica);
     }
 
-    @Test
-    @Order(2)
+    @Simulated
     @Tag("soak")
-    @Tag("seeded")
     void workersDoEachJobOnceAlthoughAPrimaryIsKilled() throws IOException {
-        long seed = Long.getLong("granary.seed", 1);
         TrialNode victim = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(victim);
-        try (QueueWorkers workers = QueueWorkers.start(cluster, seed)) {
+        try (QueueWorkers workers = QueueWorkers.start(cluster, Simulation.seed())) {
             await().until(() -> workers.begun() > JOBS);
             victim.kill();
             await().until(() -> replica.info("replication").text("role").equals("master"));
@@ -94,8 +82,8 @@ class ShardStoriesTest extends ThreeShards {
             int before = workers.begun();
             await().until(() -> workers.begun() > before + JOBS);
             workers.addNoMore();
-            await().untilAsserted(() -> assertThat(workers.waiting()).as("lost jobs, seed " + seed).isEmpty());
-            assertThat(workers.repeated()).as("jobs that were done twice, seed " + seed).isEmpty();
+            await().untilAsserted(() -> assertThat(workers.waiting()).as("lost jobs").isEmpty());
+            assertThat(workers.repeated()).as("jobs that were done twice").isEmpty();
         }
     }
 
@@ -108,25 +96,15 @@ class ShardStoriesTest extends ThreeShards {
         });
     }
 
-    @Test
-    @Order(3)
+    @Simulated
     void aPausedPrimaryAcknowledgesNothingAfterItWasReplaced() throws IOException {
-        writeToReplacedPrimary();
-    }
-
-    private void writeToReplacedPrimary() throws IOException {
         Stale story = withShortNodeTimeout(() -> Trials.stale(cluster, STALE_WRITES));
         tell(story);
         assertThat(story).isEqualTo(new Stale(STALE_WRITES, 0, 0));
     }
 
-    @Test
-    @Order(4)
+    @Simulated
     void aShardIsHandedOverUnderLoad() throws IOException {
-        handOverShard();
-    }
-
-    private void handOverShard() throws IOException {
         TrialNode primary = cluster.primaries().getFirst();
         TrialNode replica = cluster.replicaOf(primary);
         Handover story = Trials.handover(cluster, primary);
@@ -135,56 +113,32 @@ class ShardStoriesTest extends ThreeShards {
         assertThat(cluster.ownerOf(primary)).isSameAs(replica);
     }
 
-    @Test
-    @Order(5)
+    @Simulated
     void aPrimaryThatComesBackWithoutItsDataYieldsToItsReplica() throws IOException {
-        restartPrimaryWithoutData();
-    }
-
-    private void restartPrimaryWithoutData() throws IOException {
         assertThat(Crashes.forgetful(cluster, KEYS)).isEqualTo(KEYS);
     }
 
-    @Test
-    @Order(6)
+    @Simulated
     void aPrimaryThatComesBackWithAnOldFileYieldsToItsReplica() throws IOException {
-        restartPrimaryWithOldFile();
-    }
-
-    private void restartPrimaryWithOldFile() throws IOException {
         assertThat(Crashes.outdated(cluster, KEYS)).isEqualTo(KEYS);
     }
 
-    @Test
-    @Order(7)
+    @Simulated
     void allNodesAreRestartedWithTheirFiles() throws IOException {
-        restartAllNodes();
-    }
-
-    private void restartAllNodes() throws IOException {
         assertThat(Crashes.everything(cluster, KEYS)).isZero();
     }
 
-    @Test
-    @Order(8)
+    @Simulated
     @Tag("soak")
     void allNodesCrashAndComeBackWithTheirFiles() throws IOException {
-        crashAllNodes();
-    }
-
-    private void crashAllNodes() throws IOException {
         assertThat(Crashes.powerFailure(cluster, KEYS)).isZero();
     }
 
+    /** Real processes get real signals. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @Order(9)
     @Tag("soak")
     void oneNodeAfterTheOtherIsRestartedAndHandsOverBefore(boolean keepsFiles) throws IOException {
-        restartNodeByNode(keepsFiles);
-    }
-
-    private void restartNodeByNode(boolean keepsFiles) throws IOException {
         assertThat(Restarts.rolling(cluster, keepsFiles)).hasSize(NODES / 2).allSatisfy(shard -> {
             tell(shard);
             assertThat(shard.loss().promised()).isPositive();
@@ -193,8 +147,7 @@ class ShardStoriesTest extends ThreeShards {
     }
 
     /** What it has is of other slots, and more; its new primary lets it wait for the rest. */
-    @Test
-    @Order(10)
+    @Simulated
     void aReplicaThatComesFromAnotherShardTakesOverWithTheDataOfThisOne() throws IOException {
         TrialNode primary = cluster.primaries().getFirst();
         TrialNode former = cluster.primaries().getLast();
@@ -205,36 +158,30 @@ class ShardStoriesTest extends ThreeShards {
         Crashes.write(former, TrialCluster.tagOf(former), KEYS + (int) offset(primary) / LEAST_WRITE_BYTES);
         assertThat(offset(stranger)).isGreaterThan(offset(primary));
         primary.ask("CONFIG", "SET", "repl-diskless-sync-delay", 2);
-        try {
-            assertThat(stranger.ask("CLUSTER", "REPLICATE", primary.ask("CLUSTER", "MYID"))).isEqualTo("OK");
-            assertThat(stranger.ask("CLUSTER", "FAILOVER")).isEqualTo("OK");
-            await().until(() -> stranger.info("replication").text("master_link_status").equals("up")
-                    || cluster.ownerOf(primary) == stranger);
-        } finally {
-            primary.ask("CONFIG", "SET", "repl-diskless-sync-delay", 0);
-        }
+        assertThat(stranger.ask("CLUSTER", "REPLICATE", primary.ask("CLUSTER", "MYID"))).isEqualTo("OK");
+        assertThat(stranger.ask("CLUSTER", "FAILOVER")).isEqualTo("OK");
+        await().until(() -> cluster.ownerOf(primary) == stranger);
         assertThat(partner.ask("CLUSTER", "REPLICATE", former.ask("CLUSTER", "MYID"))).isEqualTo("OK");
         cluster.awaitSettled();
-        assertThat(Crashes.count(cluster.ownerOf(primary), tag, KEYS)).isEqualTo(KEYS);
+        assertThat(Crashes.count(stranger, tag, KEYS)).isEqualTo(KEYS);
     }
 
     private static long offset(TrialNode node) throws IOException {
         return node.info("replication").number("master_repl_offset");
     }
 
-    @RepeatedTest(20)
-    @Order(11)
+    @Simulated
     @Tag("soak")
-    void everythingHappensAgain() throws IOException {
+    void everythingHappensToOneCluster() throws IOException {
         survives(Trials.kill(cluster));
-        pausePrimary();
-        writeToReplacedPrimary();
-        handOverShard();
-        restartPrimaryWithoutData();
-        restartPrimaryWithOldFile();
-        crashAllNodes();
-        restartAllNodes();
-        restartNodeByNode(true);
-        restartNodeByNode(false);
+        aPrimaryStandsStillAndItsReplicaTakesOver();
+        aPausedPrimaryAcknowledgesNothingAfterItWasReplaced();
+        aShardIsHandedOverUnderLoad();
+        aPrimaryThatComesBackWithoutItsDataYieldsToItsReplica();
+        aPrimaryThatComesBackWithAnOldFileYieldsToItsReplica();
+        allNodesCrashAndComeBackWithTheirFiles();
+        allNodesAreRestartedWithTheirFiles();
+        oneNodeAfterTheOtherIsRestartedAndHandsOverBefore(true);
+        oneNodeAfterTheOtherIsRestartedAndHandsOverBefore(false);
     }
 }

@@ -16,7 +16,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of real processes on neighbouring ports. Each shard has a primary and a replica. All nodes have joined the cluster
+ * A cluster of real or simulated processes on neighbouring ports. Each shard has a primary and a replica. All nodes have joined the cluster
  * and are in sync.
  */
 public final class TrialCluster implements AutoCloseable {

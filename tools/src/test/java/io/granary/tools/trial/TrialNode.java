@@ -8,36 +8,32 @@ import io.granary.tools.cluster.InfoText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/** A node in a separate process, which can be killed, paused, and restarted in its folder. */
+/** A node in a separate process, real or simulated, which can be killed, paused, and restarted in its folder. */
 public final class TrialNode {
 
     /** On a busy machine, a node that has just started may need seconds for an answer. */
     private static final int ASK_TIMEOUT_MS = 10_000;
-    private static final int SIGNAL_SECONDS = 10;
     private static final int STOP_SECONDS = 30;
     private static final int LAST_WORDS = 12;
 
     private final Address address;
     private final Path folder;
     private final List<String> directives;
+    private final Machine machine;
     private Program program;
-    private @Nullable Process process;
 
     public TrialNode(Program program, int port, Path folder, List<String> directives) {
         this.program = program;
         this.address = Address.local(port);
         this.folder = folder;
         this.directives = directives;
+        this.machine = program.machines().apply(port);
     }
 
     public Address address() {
@@ -59,9 +55,7 @@ public final class TrialNode {
         words.addAll(List.of("--port", Integer.toString(address.port()), "--bind", address.host(), "--dir",
                 folder.toString()));
         words.addAll(directives);
-        process = new ProcessBuilder(words).redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile())).start();
-        process.getOutputStream().close();
+        machine.start(words, log());
     }
 
     /** Replaces the program of a stopped node, and starts the new one with the files of the old one. */
@@ -70,24 +64,22 @@ public final class TrialNode {
         start();
     }
 
-    private Process process() {
-        return Objects.requireNonNull(process, "the node was not started");
+    Machine machine() {
+        return machine;
     }
 
     public boolean isRunning() {
-        return process != null && process.isAlive();
+        return machine.isRunning();
     }
 
     /** Ends the process as {@code kill -9} does. */
     public void kill() {
-        if (process != null) {
-            process.destroyForcibly().onExit().join();
-        }
+        machine.kill();
     }
 
     /** Stops the process with SIGTERM. It saves a snapshot if save points are configured. */
     public void stop() throws IOException {
-        process().destroy();
+        machine.terminate();
         TrialCluster.require(Deadline.inSeconds(STOP_SECONDS).await(() -> !isRunning()),
                 this + " does not end; " + lastWords());
     }
@@ -110,58 +102,16 @@ public final class TrialNode {
 
     /** Pauses the process as {@code kill -STOP} does. Its sockets stay open. */
     public void pause() throws IOException {
-        signal("STOP");
-        TrialCluster.require(Deadline.inSeconds(SIGNAL_SECONDS).await(this::standsStill), this + " does not stand still");
-    }
-
-    /**
-     * Whether the process has really stopped. On a busy machine, its threads may run on for a while after the signal. Without
-     * /proc, the result is always true.
-     */
-    private boolean standsStill() throws IOException {
-        Path tasks = Path.of("/proc", Long.toString(process().pid()), "task");
-        if (!Files.isDirectory(tasks)) {
-            return true;
-        }
-        try (Stream<Path> threads = Files.list(tasks)) {
-            for (Path thread : threads.toList()) {
-                String status = Files.readString(thread.resolve("stat"), StandardCharsets.ISO_8859_1);
-                if (status.charAt(status.lastIndexOf(')') + 2) != 'T') {
-                    return false;
-                }
-            }
-            return true;
-        } catch (NoSuchFileException _) {
-            return false;   // this thread has ended meanwhile
-        }
+        machine.pause();
     }
 
     /** Continues the process as {@code kill -CONT} does. */
     public void resume() throws IOException {
-        signal("CONT");
-    }
-
-    private void signal(String name) throws IOException {
-        Process kill = new ProcessBuilder("kill", "-" + name, Long.toString(process().pid()))
-                .redirectErrorStream(true).start();
-        try {
-            if (!kill.waitFor(SIGNAL_SECONDS, TimeUnit.SECONDS)) {
-                throw new IOException("kill -" + name + " does not end");
-            }
-            if (kill.exitValue() != 0) {
-                String reason = new String(kill.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-                throw new IOException("kill -" + name + " failed: " + reason);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException(e);
-        } finally {
-            kill.destroyForcibly();
-        }
+        machine.resume();
     }
 
     long pid() {
-        return process().pid();
+        return machine.pid();
     }
 
     /** Claims the slots from {@code first} to before {@code end}. Redis 6 has no command for ranges. */
