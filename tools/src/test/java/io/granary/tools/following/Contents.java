@@ -1,5 +1,6 @@
 package io.granary.tools.following;
 
+import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
 import io.granary.resp.Frame.Bulk;
 import io.granary.slots.Slot;
@@ -29,6 +30,8 @@ final class Contents implements AutoCloseable {
     private static final int FAULTS_MAX = 20;
     /** So much later than at Redis 6 a key may expire, because its change was under way. */
     private static final long LATE_MS_MAX = 120_000;
+    /** So far the clock of a simulated server may be ahead. */
+    private static final long SKEW_MS_MAX = 20;
 
     /** The connection to the owner of each slot. */
     private final Connection[] owners = new Connection[Slot.COUNT];
@@ -106,7 +109,7 @@ final class Contents implements AutoCloseable {
     private void compare(int database, List<Frame> keys, Contents other, List<Difference> differences) throws IOException {
         Map<Frame, Facts> here = facts(database, keys);
         Map<Frame, Facts> there = other.facts(database, keys);
-        long now = System.currentTimeMillis();
+        long now = System.currentTimeMillis() + (Simulation.isRunning() ? SKEW_MS_MAX : 0);
         here.forEach((key, facts) -> {
             Facts others = there.get(key);
             long slackMs = facts.isExact() && (others == null || others.isExact()) ? 0 : LATE_MS_MAX;

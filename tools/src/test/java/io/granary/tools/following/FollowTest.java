@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
 import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
+import io.granary.tools.trial.SimulatedMachine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,13 +31,16 @@ class FollowTest {
     /** How long a manual failover is valid. */
     private static final int FAILOVER_SECONDS = 5;
     private static final int ROUNDS = 5;
+    /** Nodes of Granary without a cluster, because the simulator runs no other program. */
+    private static final OldProgram SIMULATED =
+            (folder, directives) -> OldServer.start(SimulatedMachine.GRANARY, OldServer.ALLOWING_DEBUG, folder, directives);
 
-    private final long seed = Long.getLong("granary.seed", 1);
+    private final long seed = Simulation.isRunning() ? Simulation.seed() : Long.getLong("granary.seed", 1);
 
     @TempDir
     private Path folder;
 
-    private Move move(OldServer program, int standaloneServer, boolean replicas, int keys, long paceNanos, String... directives)
+    private Move move(OldProgram program, int standaloneServer, boolean replicas, int keys, long paceNanos, String... directives)
             throws IOException {
         System.out.println("seed " + seed);
         Move move = new Move(program, folder, standaloneServer, replicas, directives);
@@ -79,9 +85,9 @@ class FollowTest {
         }
     }
 
-    @EachOldServer(except = "REDIS_6")
-    void ofTwoTakeOversAtOnceTheSecondChangesNothing(OldServer program) throws Exception {
-        try (Move move = move(program, 0, false, 1000, PACE_NANOS);
+    @Simulated
+    void ofTwoTakeOversAtOnceTheSecondChangesNothing() throws Exception {
+        try (Move move = move(SIMULATED, 0, false, 1000, PACE_NANOS);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             move.follow();
             move.applications().awaitWrites(20);
@@ -94,11 +100,10 @@ class FollowTest {
         }
     }
 
-    @EachOldServer(except = "REDIS_6")
+    @Simulated
     @Tag("soak")
-    @Tag("seeded")
-    void aTakeOverIsCompletedOrUndoneIfTheNodeThatLeadsItFails(OldServer program) throws IOException {
-        try (Move move = move(program, 0, true, 1000, 4 * PACE_NANOS)) {
+    void aTakeOverIsCompletedOrUndoneIfTheNodeThatLeadsItFails() throws IOException {
+        try (Move move = move(SIMULATED, 0, true, 1000, 4 * PACE_NANOS)) {
             move.follow();
             move.applications().awaitWrites(20);
             move.takeOverAndKill(new Random(seed).nextInt(300));
@@ -113,9 +118,9 @@ class FollowTest {
     }
 
     /** Its lease is still valid for a moment. Its replica lacks the decision, and the results of some commands over several slots. */
-    @EachOldServer(except = "REDIS_6")
-    void aLeaderThatIsCutOffInTheLastStepDoesNotTakeOverAlone(OldServer program) throws IOException {
-        try (Move move = move(program, 0, true, 1000, 4 * PACE_NANOS)) {
+    @Simulated
+    void aLeaderThatIsCutOffInTheLastStepDoesNotTakeOverAlone() throws IOException {
+        try (Move move = move(SIMULATED, 0, true, 1000, 4 * PACE_NANOS)) {
             NewCluster cluster = move.cluster();
             EmbeddedNode leader = cluster.owner(HOME_OF_LINK);
             EmbeddedNode replica = cluster.replicaOf(leader);
@@ -153,10 +158,10 @@ class FollowTest {
     }
 
     /** The server sends no pings, because the leader would wait until its replica has them, too. */
-    @EachOldServer(except = "REDIS_6")
+    @Simulated
     @Tag("soak")
-    void aNodeWhoseDecisionWasLostCanLeadTheNextTakeOver(OldServer program) throws IOException {
-        try (Move move = move(program, 0, true, 1000, 4 * PACE_NANOS, "--repl-ping-replica-period", "3600")) {
+    void aNodeWhoseDecisionWasLostCanLeadTheNextTakeOver() throws IOException {
+        try (Move move = move(SIMULATED, 0, true, 1000, 4 * PACE_NANOS, "--repl-ping-replica-period", "3600")) {
             NewCluster cluster = move.cluster();
             EmbeddedNode leader = cluster.owner(HOME_OF_LINK);
             EmbeddedNode replica = cluster.replicaOf(leader);
@@ -169,13 +174,7 @@ class FollowTest {
             await().atMost(Move.PATIENCE).until(move::oldServerRefusesWrites);
             cluster.promote(replica, leader, "FORCE");
             cluster.network().heal();
-            if (move.awaitOneSide()) {
-                // the failover was slow, and the leader waits only three seconds for a silent replica
-                move.awaitDisconnection();
-                move.applications().release();
-                move.requireMoved();
-                return;
-            }
+            assertThat(move.awaitOneSide()).as("the cluster has taken over").isFalse();
 
             cluster.nodes().awaitOk();
             cluster.promote(leader, replica);

@@ -75,12 +75,17 @@ final class Line implements AutoCloseable {
         trigger.set(new Trigger(text, action));
     }
 
-    private void runTrigger(byte[] bytes, int length) {
+    /** A message may come in pieces. So this method gets the end of the bytes that have passed, and returns the new end. */
+    private String runTrigger(String passed, byte[] bytes, int length) {
         Trigger due = trigger.get();
-        if (due != null && new String(bytes, 0, length, StandardCharsets.ISO_8859_1).contains(due.text())
-                && trigger.compareAndSet(due, null)) {
+        if (due == null) {
+            return "";
+        }
+        String text = passed + new String(bytes, 0, length, StandardCharsets.ISO_8859_1);
+        if (text.contains(due.text()) && trigger.compareAndSet(due, null)) {
             due.action().run();
         }
+        return text.substring(Math.max(0, text.length() - due.text().length() + 1));
     }
 
     private void accept() {
@@ -137,8 +142,9 @@ final class Line implements AutoCloseable {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             byte[] buffer = new byte[BUFFER_BYTES];
+            String passed = "";
             for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
-                runTrigger(buffer, length);
+                passed = runTrigger(passed, buffer, length);
                 out.write(buffer, 0, length);
                 count.accept(length);
             }

@@ -35,7 +35,7 @@ final class Move implements AutoCloseable {
     private static final int BATCH = 1000;
     static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    private final OldServer program;
+    private final OldProgram program;
     private final int standaloneServer;
     private final NewCluster cluster;
     private final Line line;
@@ -48,7 +48,7 @@ final class Move implements AutoCloseable {
      * @param replicas whether the server and each primary of the cluster have a replica
      * @param directives of the server
      */
-    Move(OldServer program, Path folder, int standaloneServer, boolean replicas, String... directives) throws IOException {
+    Move(OldProgram program, Path folder, int standaloneServer, boolean replicas, String... directives) throws IOException {
         this.program = program;
         this.standaloneServer = standaloneServer;
         server = program.start(folder.resolve("old"), directives);

@@ -14,11 +14,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The servers from which users move in. */
-public enum OldServer {
+public enum OldServer implements OldProgram {
     REDIS_6, REDIS_7, REDIS_8, VALKEY_9;
 
     /** A server has a configuration file if its folder contains this one. */
     static final String CONFIGURATION = "server.conf";
+    static final List<String> ALLOWING_DEBUG = List.of("--enable-debug-command", "yes");
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL = Duration.ofMillis(10);
 
@@ -33,24 +34,28 @@ public enum OldServer {
     }
 
     List<String> allowingDebug() {
-        return this == REDIS_6 ? List.of() : List.of("--enable-debug-command", "yes");
+        return this == REDIS_6 ? List.of() : ALLOWING_DEBUG;
     }
 
-    /** Whether a take-over needs {@code --writers-stopped}. */
-    boolean needsStoppedWriters() {
+    @Override
+    public boolean needsStoppedWriters() {
         return this == REDIS_6;
     }
 
-    /** Starts a server that saves only on request, and sends a snapshot without delay. Returns when it answers. */
+    @Override
     public TrialNode start(Path folder, String... directives) throws IOException {
-        List<String> all = new ArrayList<>(List.of("--save", "", "--repl-diskless-sync-delay", "0"));
-        all.addAll(allowingDebug());
-        all.addAll(List.of(directives));
         List<String> words = new ArrayList<>(program().words());
         if (Files.exists(folder.resolve(CONFIGURATION))) {
             words.add(folder.resolve(CONFIGURATION).toString());
         }
-        TrialNode server = new TrialNode(new Program(name(), words), NodePorts.next(), folder, all);
+        return start(new Program(name(), words), allowingDebug(), folder, directives);
+    }
+
+    static TrialNode start(Program program, List<String> allowingDebug, Path folder, String... directives) throws IOException {
+        List<String> all = new ArrayList<>(List.of("--save", "", "--repl-diskless-sync-delay", "0"));
+        all.addAll(allowingDebug);
+        all.addAll(List.of(directives));
+        TrialNode server = new TrialNode(program, NodePorts.next(), folder, all);
         start(server);
         return server;
     }
