@@ -50,9 +50,9 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
             return new Features(List.of(following, sources, indexes, undo, sentinel), sourcedKeys, null);
         }
         SearchService search = new SearchService(
-                peers.agreement().indexes(), storage.keyspace(), peers::view, base.condition(), peers.nodes(), base.clock(),
-                node::allocator, node::background, () -> node.services().reads(), base.random().split(), base.faults(),
-                linkFile(base, "search-links-cluster"));
+                peers.agreement().indexes(), storage.keyspace(), peers::view, base.condition(), copies.replication()::linked,
+                peers.nodes(), base.clock(), node::allocator, node::background, () -> node.services().reads(), base.random().split(),
+                base.faults(), linkFile(base, "search-links-cluster"));
         NodeFeature balance = new LoadBalancer(peers::view, peers.nodes(), base.clock(), base.log(), base.faults(), base.configuration());
         return new Features(List.of(following, sources, indexes, search, undo, balance, sentinel), sourcedKeys, search.answers());
     }

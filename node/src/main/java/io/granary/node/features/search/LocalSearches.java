@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -71,6 +72,7 @@ final class LocalSearches implements AutoCloseable {
     private final Keyspace keyspace;
     private final Supplier<@Nullable ClusterView> view;
     private final NodeCondition condition;
+    private final BooleanSupplier linked;
     private final Clock clock;
     /** The thread that has it may use the indexes. */
     private final ReentrantLock turn = new ReentrantLock();
@@ -94,13 +96,15 @@ final class LocalSearches implements AutoCloseable {
     /** Whether the thread has upkeep to do, or does it. */
     private volatile boolean upkeepWaits;
 
+    /** @param linked whether this node is a primary, or has been in sync with its primary since it began to follow it */
     LocalSearches(
-            Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition, Clock clock, LaterReplies replies,
-            RandomGenerator random, Faults faults, LinkFile links) {
+            Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition, BooleanSupplier linked, Clock clock,
+            LaterReplies replies, RandomGenerator random, Faults faults, LinkFile links) {
         this.keyspace = keyspace;
         this.links = links;
         this.view = view;
         this.condition = condition;
+        this.linked = linked;
         this.clock = clock;
         this.replies = replies;
         this.random = random;
@@ -315,10 +319,10 @@ final class LocalSearches implements AutoCloseable {
         return request.is(0, "FT.DROPINDEX");
     }
 
-    /** The slots that this node or its primary owns, or imports. */
+    /** The slots that this node or its primary owns, or imports. A replica that has not been in sync may lack whole slots. */
     private SlotSet served(SlotQuestion asked) {
         ClusterView now = view.get();
-        if (now == null || condition.loading()) {
+        if (now == null || condition.loading() || !linked.getAsBoolean()) {
             return SlotSet.EMPTY;
         }
         Served latest = known;

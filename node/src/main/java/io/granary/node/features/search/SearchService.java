@@ -29,6 +29,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -51,13 +52,13 @@ public final class SearchService implements NodeFeature {
     /** @param deleting makes what deletes keys */
     public SearchService(
             SharedIndexes definitions, Keyspace keyspace, Supplier<@Nullable ClusterView> view, NodeCondition condition,
-            NodeConnector connector, Clock clock, Supplier<ByteBufAllocator> allocator, Supplier<BackgroundCommands> deleting,
-            Supplier<ConfirmedReads> reads, SplittableRandom random, Faults faults, LinkFile links) {
+            BooleanSupplier linked, NodeConnector connector, Clock clock, Supplier<ByteBufAllocator> allocator,
+            Supplier<BackgroundCommands> deleting, Supplier<ConfirmedReads> reads, SplittableRandom random, Faults faults, LinkFile links) {
         this.definitions = definitions;
         this.deleting = deleting;
         this.reads = reads;
         LaterReplies replies = new LaterReplies(allocator, keyspace.heapShare(), faults);
-        local = new LocalSearches(keyspace, view, condition, clock, replies, random.split(), faults, links);
+        local = new LocalSearches(keyspace, view, condition, linked, clock, replies, random.split(), faults, links);
         connections = new ShardConnections(connector);
         aggregations = new MergedAggregations(() -> ClusterCursors.firstNumber(Objects.requireNonNull(view.get()).myself().id()));
         Definitions changes = new Definitions(definitions, keyspace);

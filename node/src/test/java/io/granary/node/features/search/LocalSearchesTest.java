@@ -53,7 +53,8 @@ class LocalSearchesTest {
     private static LocalSearches searches(Keyspace keyspace, Clock clock) {
         Faults faults = new Faults(NodeLog.silent(), Clock.SYSTEM, new Shutdown(), () -> { });
         return new LocalSearches(
-                keyspace, () -> null, new NodeCondition(), clock, new LaterReplies(() -> ByteBufAllocator.DEFAULT, keyspace.heapShare(), faults),
+                keyspace, () -> null, new NodeCondition(), () -> true, clock,
+                new LaterReplies(() -> ByteBufAllocator.DEFAULT, keyspace.heapShare(), faults),
                 new Random(1), faults, new LinkFile(new FileDisk(), Configuration.of(), "links", NodeLog.silent(), faults));
     }
 

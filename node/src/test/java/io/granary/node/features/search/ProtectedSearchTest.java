@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.simulation.Simulated;
+import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.time.Duration;
@@ -99,6 +100,22 @@ class ProtectedSearchTest {
             assertThat(client.ask("FT.SPELLCHECK", "books", "fery").items().getFirst().items().getLast().items().getFirst().items().getFirst().text())
                     .isEqualTo("0.5");
             assertThat(client.ask("FT.CURSOR", "READ", "books", cursor).text()).isEqualTo("Cursor not found: its node " + address + " does not answer");
+        }
+    }
+
+    @Simulated
+    void aReplicaThatHasNotBeenInSyncDoesNotAnswerForADeadPrimary() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-require-full-coverage", "no");
+                Connection client = Connection.to(cluster.node(1).port());
+                Connection owner = Connection.to(cluster.node(0).port())) {
+            assertThat(client.ask("FT.CREATE", "books", "SCHEMA", "town", "TAG").text()).isEqualTo("OK");
+            assertThat(owner.ask("HSET", "{b}", "town", "Ulm").text()).isEqualTo("1");
+            assertThat(client.ask("FT.SEARCH", "books", "*").items().getFirst().text()).isEqualTo("1");
+            cluster.node(3).stop();
+            cluster.node(0).stop();
+            cluster.node(3).start();
+
+            assertThat(client.ask("FT.SEARCH", "books", "*", "TIMEOUT", "5000")).isInstanceOf(Frame.ErrorFrame.class);
         }
     }
 
