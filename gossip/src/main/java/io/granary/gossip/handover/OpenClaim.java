@@ -117,10 +117,13 @@ final class OpenClaim {
      * Whether this target wants to leave the slots to another node, because it has restarted without their data. It waits as
      * long as another node has the data and may ask for the slots. Until then it tells no node about its claim, because a
      * replica that knew of the claim would not have the data either.
+     *
+     * <p>A source without a grant never asks. The successor of a target may have inherited its claim just after the source had got
+     * its answer and deleted the keys.
      */
     boolean isUnwanted() {
-        boolean sourceIsThere = state.node(rival.id) == rival && rival.isPrimary();
-        return !back && restored && state.data.hollow && (sourceIsThere || known.isOpen(job));
+        boolean sourceMayAsk = state.node(rival.id) == rival && rival.isPrimary() && !known.hasHeard(rival);
+        return !back && restored && state.data.hollow && (sourceMayAsk || known.isOpen(job));
     }
 
     /** Gives the claim up: the source has the data, and takes the slots back. */

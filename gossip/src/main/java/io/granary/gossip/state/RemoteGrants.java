@@ -6,9 +6,11 @@ import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,9 @@ public final class RemoteGrants {
     /** At most one grant of each holder, which is a member of the cluster. */
     private final Map<NodeId, SlotGrant> byHolder = new LinkedHashMap<>();
 
+    /** The members that have sent their names since this process began. */
+    private final Set<NodeId> heard = new HashSet<>();
+
     public RemoteGrants(ClusterState state) {
         this.state = state;
     }
@@ -49,6 +54,7 @@ public final class RemoteGrants {
 
     public List<SlotGrant> stored() {
         byHolder.keySet().removeIf(holder -> state.node(holder) == null);
+        heard.removeIf(member -> state.node(member) == null);
         return List.copyOf(byHolder.values());
     }
 
@@ -68,6 +74,9 @@ public final class RemoteGrants {
             } else {
                 noteOther(grant);
             }
+        }
+        if (news) {
+            heard.add(sender.id);
         }
         if (news && !byHolder.isEmpty()) {
             String open = own;
@@ -108,6 +117,11 @@ public final class RemoteGrants {
     public boolean isOpen(String job) {
         return byHolder.values().stream()
                 .anyMatch(grant -> grant.job().equals(job) && state.node(grant.holder()) != null);
+    }
+
+    /** Whether a member has told this process which grant it has, or that it has none. */
+    public boolean hasHeard(Node member) {
+        return heard.contains(member.id);
     }
 
     /** Returns the grants that a candidate has to know: those that its shard gives, and those that it gets. */

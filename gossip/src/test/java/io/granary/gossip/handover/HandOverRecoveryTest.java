@@ -157,6 +157,28 @@ final class HandOverRecoveryTest {
         assertEquals("OK", claim(targetsReplica, source));
     }
 
+    /** A successor of the target has such a nodes file if it was elected before it heard of the end of the grant. */
+    @Test
+    void aClaimFromBeforeACrashGoesOnIfTheSourceHasEndedItsGrant() {
+        hood.isolate(target);
+        claim(target, source);
+        byte[] withClaim = target.disk;
+        hood.heal();
+        hood.pass(1000);
+        assertEquals("OK", claim(target, source));
+        assertEquals("OK", source.ask(new OperatorRequest.EndGrant(JOB)));
+
+        target.stop();
+        target.disk = withClaim;
+        target.start();
+        replicate(target, 0);
+        target.give(new Input.StartedBehind());
+        hood.pass(3000);
+        assertTrue(target.logged("it serves what it has"), target.log::toString);
+        assertEquals(HandOvers.NONE, target.view.handOvers());
+        isEverywhere(target);
+    }
+
     @Test
     void aSuccessorOfTheTargetThatHasNotTheDataLeavesTheSlotsToTheSource() {
         claimBeforeTheTargetDies();
