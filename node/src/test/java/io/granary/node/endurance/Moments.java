@@ -5,6 +5,7 @@ import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Simulation.Line;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +42,10 @@ final class Moments {
     /** For each line, how many lines up to it are of its kind. */
     private final List<Integer> occurrences = new ArrayList<>();
 
+    /** Earlier lines do not count, so a full sync is still rare although each replica has begun with one. */
     Moments(Shards shards) {
         this.shards = shards;
+        occurrences.addAll(Collections.nCopies(lines.size(), 0));
     }
 
     /** Lets a client rest while nothing happens: the longer that lasts, the longer is the rest. The next line of the log ends it. */

@@ -73,6 +73,9 @@ final class Edits {
             entry("io/granary/node/embedded/NodePorts", List.of(Edit.replace("next(I)I", Edit.forwardTo(SIMULATOR)))),
             // the real thread of finalizers would take the locks of a running node
             entry("io/netty/buffer/PoolThreadCache$FreeOnFinalize", List.of(Edit.replace("finalize()V", (code, _) -> code.return_()))),
+            // the holder may stall for milliseconds, and each yield would take a turn of a microsecond
+            entry("io/granary/slots/memory/SpinLock", List.of(Edit.ofCalls("java/lang/Thread.yield",
+                    (code, _) -> code.invokestatic(SIMULATOR, "yieldLong", MTD_void)))),
             // this would change the priority of the carrier
             entry("io/granary/node/priority/ThreadPriority", List.of(Edit.replace("take()V", (code, _) -> code.return_()))),
             // only for speed: the node that calculates a second of a backup would walk through hundreds of empty databases

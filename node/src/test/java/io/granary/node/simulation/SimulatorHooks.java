@@ -5,6 +5,8 @@ import java.nio.charset.StandardCharsets;
 /** What the rewritten classes of Granary and Netty call, beside the hooks of the JDK. {@link Edits} names the callers. */
 public final class SimulatorHooks {
 
+    private static final long YIELD_NANOS = 200_000;
+
     private SimulatorHooks() {}
 
     public static void execute(Runnable task) {
@@ -23,6 +25,13 @@ public final class SimulatorHooks {
 
     public static void log(byte[] lines) {
         Simulation.note(new String(lines, StandardCharsets.UTF_8));
+    }
+
+    /** A thread of a play gives way for a while. Other threads, such as those of cleaners, only spin on. */
+    public static void yieldLong() {
+        if (Simulation.isRunning()) {
+            Simulation.current().scheduler().stall(YIELD_NANOS);
+        }
     }
 
     public static void mayStall() {
