@@ -30,6 +30,8 @@ class FollowTest {
     private static final int HOME_OF_LINK = 0;
     /** How long a manual failover is valid. */
     private static final int FAILOVER_SECONDS = 5;
+    /** How long the leader of a take-over waits for its replicas, again and again. */
+    private static final int LEADER_WAIT_MS = 100;
     private static final int ROUNDS = 5;
     /** Nodes of Granary without a cluster, because the simulator runs no other program. */
     private static final OldProgram SIMULATED =
@@ -157,7 +159,10 @@ class FollowTest {
         }
     }
 
-    /** The server sends no pings, because the leader would wait until its replica has them, too. */
+    /**
+     * The leader waits for its replica, which leaves it to take its place. The server sends no pings and deletes no keys, because the
+     * leader would wait for these changes before it decides.
+     */
     @Simulated
     @Tag("soak")
     void aNodeWhoseDecisionWasLostCanLeadTheNextTakeOver() throws IOException {
@@ -167,11 +172,14 @@ class FollowTest {
             EmbeddedNode replica = cluster.replicaOf(leader);
             move.follow();
             move.applications().hold();
+            move.stopExpiry();
             move.awaitChanges();
 
             cluster.network().cut(leader.port(), replica.port());
             move.takeOverAndKill(0);
             await().atMost(Move.PATIENCE).until(move::oldServerRefusesWrites);
+            // the lease may end, and the replica may leave, during the same wait of the leader
+            Deadline.pause(new Random(seed).nextInt(LEADER_WAIT_MS));
             cluster.promote(replica, leader, "FORCE");
             cluster.network().heal();
             assertThat(move.awaitOneSide()).as("the cluster has taken over").isFalse();

@@ -142,6 +142,11 @@ final class Move implements AutoCloseable {
         applications.release();
     }
 
+    /** From now on, the server deletes an expired key only when a client asks for it. */
+    void stopExpiry() throws IOException {
+        server.ask("DEBUG", "SET-ACTIVE-EXPIRE", 0);
+    }
+
     /** Fills the backlog of the server with other changes. */
     void fillBacklog() throws IOException {
         for (int i = 0; i < BACKLOG_CHANGES; i++) {

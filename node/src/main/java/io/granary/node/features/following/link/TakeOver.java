@@ -282,7 +282,8 @@ final class TakeOver {
         int home = Target.home(plan.standaloneServer());
         try (BackgroundCommands commands = services.commands().get()) {
             while (true) {
-                boolean safe = commands.holdsLease() && services.acknowledgements().awaitAll(REPLICAS_MS);
+                // the lease comes second, because the wait also ends when a replica leaves to replace this node
+                boolean safe = services.acknowledgements().awaitAll(REPLICAS_MS) && commands.holdsLease();
                 // checked last, because a node that stops has no replicas any more for which it would wait
                 if (closed.getAsBoolean() || !services.view().get().isMine(home)) {
                     throw new IOException("this node has failed; another one completes the take-over or undoes it");
