@@ -17,6 +17,7 @@ import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.aof.AofException;
 import io.granary.persistence.aof.AofManifest.Part;
 import io.granary.persistence.aof.IncrementReader;
+import io.granary.persistence.aof.IncrementWriter;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
 import io.granary.persistence.rdb.RdbException;
@@ -179,7 +180,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
      * Loads the RDB at the beginning of a file. Returns the rest of the file, which contains commands if the file is from Redis
      * before version 7.
      */
-    private ReadableByteChannel snapshot(Part part, ReadableByteChannel source) throws IOException, StartFailure {
+    private ReadableByteChannel snapshot(Part part, ReadableByteChannel source) throws IOException, StreamException, StartFailure {
         log.notice("Reading RDB base file on AOF loading...");
         // keep expired keys, because later commands may extend their time
         try (ShadowLoad load = loading.shadow(true, LoadNotice.WAIT)) {
@@ -189,6 +190,9 @@ final class AofLoader implements StreamFollower, LoadProgress {
             if (loaded.replication() != null) {
                 historyId = loaded.replication().id();
                 offset = loaded.replication().offset();
+                // the next file selects it too, unless a loss of power has taken its first lines
+                ofLog = false;
+                client.run(MemorySegment.ofArray(IncrementWriter.select(loaded.replication().database())));
             }
             return Channels.newChannel(
                     new SequenceInputStream(new ByteArrayInputStream(loaded.unread()), Channels.newInputStream(source)));

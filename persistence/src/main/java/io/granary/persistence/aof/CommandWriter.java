@@ -41,6 +41,9 @@ public final class CommandWriter implements SnapshotWriter {
     private final NativeBytes key = new NativeBytes();
     /** The writer that adds checksums. Null if the file has none. */
     private @Nullable IncrementWriter checked;
+    /** The database that the commands have selected, and the one that the replication log has selected after them. */
+    private int selected;
+    private int ofLog;
 
     /** The type of the large value that is being written; null between two keys. */
     private @Nullable ValueType large;
@@ -65,6 +68,7 @@ public final class CommandWriter implements SnapshotWriter {
             writer.place(point.offset());
             writer.begin(point.id(), -1);
             checked = writer;
+            ofLog = point.database();
         }
     }
 
@@ -76,6 +80,7 @@ public final class CommandWriter implements SnapshotWriter {
 
     @Override
     public void select(int index) throws IOException {
+        selected = index;
         boolean standalone = StandaloneDatabases.isInFile(index);
         requests.request(2).argument(standalone ? StandaloneDatabases.SELECT : "SELECT")
                 .argument(standalone ? StandaloneDatabases.fromFile(index) - StandaloneDatabases.FIRST : index);
@@ -318,6 +323,10 @@ public final class CommandWriter implements SnapshotWriter {
 
     @Override
     public void end() throws IOException {
+        if (checked != null && selected != ofLog) {
+            // a loss of power may take the first lines of the next file
+            select(ofLog);
+        }
         flush();
     }
 

@@ -93,16 +93,16 @@ public final class IncrementWriter {
      */
     public void begin(String id, int database) throws IOException {
         history(id);
-        byte[] select = NONE;
-        if (database >= 0) {
-            boolean standalone = StandaloneDatabases.isInFile(database);
-            String command = standalone ? StandaloneDatabases.SELECT : "SELECT";
-            String index = Integer.toString(
-                    standalone ? StandaloneDatabases.fromFile(database) - StandaloneDatabases.FIRST : database);
-            select = ("*2\r\n$" + command.length() + "\r\n" + command + "\r\n$" + index.length() + "\r\n" + index + "\r\n")
-                    .getBytes(StandardCharsets.US_ASCII);
-        }
-        write(List.of(part(ByteBuffer.wrap(select))), offset);
+        write(List.of(part(ByteBuffer.wrap(database < 0 ? NONE : select(database)))), offset);
+    }
+
+    /** The request that selects a database, by its number in an RDB. */
+    public static byte[] select(int database) {
+        boolean standalone = StandaloneDatabases.isInFile(database);
+        String command = standalone ? StandaloneDatabases.SELECT : "SELECT";
+        String index = Integer.toString(standalone ? StandaloneDatabases.fromFile(database) - StandaloneDatabases.FIRST : database);
+        return ("*2\r\n$" + command.length() + "\r\n" + command + "\r\n$" + index.length() + "\r\n" + index + "\r\n")
+                .getBytes(StandardCharsets.US_ASCII);
     }
 
     /** Records that the history has a new replication ID from this position on. The ID is written before the next batch. */
