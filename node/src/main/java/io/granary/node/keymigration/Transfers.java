@@ -4,7 +4,6 @@ import io.granary.gossip.ClusterView;
 import io.granary.node.client.BlockedClient;
 import io.granary.node.client.BlockedCommand;
 import io.granary.node.client.ClientSession;
-import io.granary.slots.command.Effects;
 import io.granary.slots.command.Errors;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -88,7 +87,7 @@ public final class Transfers implements AutoCloseable {
         } finally {
             keyBytes.addAndGet(-bytes);
         }
-        long end = services.log().endOf(Effects.NO_SLOT);
+        long end = services.replicas().offset();
         if (error != null || !any || selected.copy()) {
             String told = error;
             String status = any ? "OK" : MigrateCommand.NO_KEY;

@@ -286,7 +286,7 @@ public final class Dataset {
             if (behind && file != null) {
                 if (history.offset() == file.offset() && history.ids().previousId().equals(file.id())) {
                     // the ID of the start has named no write, and the second ID stays that of the file
-                    history.renameAlone(file.id());
+                    history.unrename();
                 }
                 history.rename(ids.from(history.offset(), ids.configEpoch()));
             }

@@ -35,6 +35,11 @@ public record ReplicationIds(String id, List<Former> former) {
         return new ReplicationIds(newId, Stream.concat(Stream.of(new Former(id, offset + 1)), former.stream()).limit(FORMER_MAX).toList());
     }
 
+    /** The IDs before the last {@link #renamed}. */
+    ReplicationIds beforeRenaming() {
+        return new ReplicationIds(previousId(), former.stream().skip(1).toList());
+    }
+
     /** The replication ID before the current one; 40 zeros for none. */
     public String previousId() {
         return previous().id();

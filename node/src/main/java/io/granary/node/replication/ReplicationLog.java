@@ -200,6 +200,11 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         ids = ids.renamed(newId, offset);
     }
 
+    /** Takes the last {@link #rename} back. Nothing may have been appended since. */
+    void unrename() {
+        ids = ids.beforeRenaming();
+    }
+
     /** Gives the history a new ID and drops the old one, so that no replica can continue from it. */
     public void renameAlone(String newId) {
         ids = ReplicationIds.of(newId);

@@ -165,11 +165,13 @@ class DatasetTest {
         myself = HistoryIdsTest.primary("a", 7);
         ReplicationPoint file = new ReplicationPoint(ids.from(500, 3), 1000, 0);
         dataset.startedBehind();
+        dataset.replay(FILE.id(), file.offset());
         dataset.restore(file, false);
         assertThat(epoch()).isEqualTo(3);
         dataset.serveBehind();
         assertThat(epoch()).isEqualTo(7);
         assertThat(history.ids().previousId()).isEqualTo(file.id());
+        assertThat(history.ids().continues(FILE.id(), file.offset() + 1)).isTrue();
     }
 
     @Test

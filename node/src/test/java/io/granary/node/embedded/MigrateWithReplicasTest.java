@@ -7,7 +7,7 @@ import io.granary.node.simulation.Simulated;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 
-class MigrateWithQuorumTest {
+class MigrateWithReplicasTest {
 
     /** Otherwise the key would come back with the election of the replica. */
     @Simulated
@@ -24,6 +24,22 @@ class MigrateWithQuorumTest {
             cuts.cut(cluster.node(0), cluster.node(3));
 
             assertThat(client.ask("MIGRATE", "127.0.0.1", target, "{b}2", "0", "5000").text()).startsWith("UNCONFIRMED");
+        }
+    }
+
+    @Simulated
+    void withoutAQuorumWaitCoversTheDeletion() throws IOException {
+        Cuts cuts = new Cuts();
+        try (EmbeddedCluster cluster = cuts.start();
+                EmbeddedCluster other = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
+                Connection client = Connection.to(cluster.node(0).port())) {
+            assertThat(client.ask("SET", "{b}", "v").text()).isEqualTo("OK");
+            assertThat(client.ask("WAIT", "1", "5000").text()).isEqualTo("1");
+
+            cuts.cut(cluster.node(0), cluster.node(3));
+
+            assertThat(client.ask("MIGRATE", "127.0.0.1", Integer.toString(other.node(0).port()), "{b}", "0", "5000").text()).isEqualTo("OK");
+            assertThat(client.ask("WAIT", "1", "500").text()).isEqualTo("0");
         }
     }
 }
