@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.replication.ScriptedPrimary.Script;
+import io.granary.node.simulation.Simulated;
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.rdb.RdbWriter;
 import io.granary.resp.RequestEncoder;
@@ -19,39 +20,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Primaries that send invalid data. The replica logs the reason, connects again, and keeps its old data. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class BadPrimariesTest {
 
     private static final String MARK = "m".repeat(40);
     private static final String FULL = "+FULLRESYNC " + ID + " 100\r\n";
     private static final byte[] RDB = rdb(0);
     private static final Map<String, String> OLD = Map.of("0 old", "data, -1");
-
-    private Peer replica;
-    private Peer byFile;
-
-    @BeforeAll
-    void start() {
-        replica = Peer.start(Kind.GRANARY, "--repl-timeout", "1");
-        replica.ask("SET", "old", "data");
-        byFile = Peer.start(Kind.GRANARY, "--repl-timeout", "1", "--repl-diskless-load", "disabled");
-        byFile.ask("SET", "old", "data");
-    }
-
-    @AfterAll
-    void stop() {
-        replica.close();
-        byFile.close();
-    }
 
     /** @param selected the database in which the stream continues */
     private static byte[] rdb(int selected) {
@@ -96,52 +73,51 @@ class BadPrimariesTest {
         };
     }
 
-    private static Arguments bad(String name, String reason, Script script) {
-        return Arguments.of(name, reason, script);
-    }
+    /** @param reason what the replica logs */
+    private record Bad(String name, String reason, Script script) {}
 
-    static Stream<Arguments> beforeTheStream() {
+    private static Stream<Bad> beforeTheStream() {
         return Stream.of(
-                bad("a web server", "Error reply to PING from master: 'HTTP/1.1 400 Bad Request'",
+                new Bad("a web server", "Error reply to PING from master: 'HTTP/1.1 400 Bad Request'",
                         dialogue -> dialogue.say("HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n").listen()),
-                bad("garbage", "no Redis answers like this", dialogue -> dialogue.say("\0".repeat(10_000)).listen()),
-                bad("no word", "Timeout connecting to the MASTER...", ScriptedPrimary.Dialogue::listen),
-                bad("no more after PSYNC", "Timeout connecting to the MASTER...", answer("")),
-                bad("closes at once", "the connection was closed by the master", _ -> { }),
-                bad("an error", "Master does not support PSYNC or is in error state (reply: -ERR nonsense)",
+                new Bad("garbage", "no Redis answers like this", dialogue -> dialogue.say("\0".repeat(10_000)).listen()),
+                new Bad("no word", "Timeout connecting to the MASTER...", ScriptedPrimary.Dialogue::listen),
+                new Bad("no more after PSYNC", "Timeout connecting to the MASTER...", answer("")),
+                new Bad("closes at once", "the connection was closed by the master", _ -> { }),
+                new Bad("an error", "Master does not support PSYNC or is in error state (reply: -ERR nonsense)",
                         answer("-ERR nonsense\r\n")),
-                bad("wrong id", "Master replied with wrong +FULLRESYNC syntax", answer("+FULLRESYNC 0123 100\r\n")),
-                bad("wrong offset", "Master replied with wrong +FULLRESYNC syntax", answer("+FULLRESYNC " + ID + " x\r\n")),
-                bad("goes on with a wrong id", "Unexpected reply to PSYNC", answer("+CONTINUE 0123\r\n")),
-                bad("error for a snapshot", "MASTER aborted replication with an error", answer(FULL + "-ERR no disk\r\n")),
-                bad("no snapshot", "Bad protocol from MASTER", answer(FULL + "*1\r\n$4\r\nPING\r\n")),
-                bad("nonsense for a length", "Bad protocol from MASTER", answer(FULL + "$-5\r\n")),
-                bad("huge length, little data", "Timeout receiving bulk data from MASTER",
+                new Bad("wrong id", "Master replied with wrong +FULLRESYNC syntax", answer("+FULLRESYNC 0123 100\r\n")),
+                new Bad("wrong offset", "Master replied with wrong +FULLRESYNC syntax", answer("+FULLRESYNC " + ID + " x\r\n")),
+                new Bad("goes on with a wrong id", "Unexpected reply to PSYNC", answer("+CONTINUE 0123\r\n")),
+                new Bad("error for a snapshot", "MASTER aborted replication with an error", answer(FULL + "-ERR no disk\r\n")),
+                new Bad("no snapshot", "Bad protocol from MASTER", answer(FULL + "*1\r\n$4\r\nPING\r\n")),
+                new Bad("nonsense for a length", "Bad protocol from MASTER", answer(FULL + "$-5\r\n")),
+                new Bad("huge length, little data", "Timeout receiving bulk data from MASTER",
                         answer(FULL + "$9000000000000000\r\nREDIS0009")),
-                bad("silent snapshot", "Timeout receiving bulk data from MASTER", answer(FULL)),
-                bad("empty snapshot", "Failed trying to load the MASTER synchronization DB", answer(FULL + "$0\r\n")),
-                bad("no RDB", "this is no RDB", snapshot(ascii("HELLO WORLD, I AM NO RDB AT ALL"))),
-                bad("broken at the beginning", "Failed trying to load", snapshot(flipped(0.02))),
-                bad("broken in the middle", "Failed trying to load", snapshot(flipped(0.5))),
-                bad("broken near the end", "Failed trying to load", snapshot(flipped(0.97))),
-                bad("wrong checksum", "the checksum is wrong", snapshot(flipped(1))),
-                bad("too short", "Failed trying to load", snapshot(Arrays.copyOf(RDB, RDB.length - 5))),
-                bad("too long", "bytes behind the end of the RDB", snapshot(Arrays.copyOf(RDB, RDB.length + 5))),
-                bad("a type of another kind", "list", snapshot(withList())),
-                bad("a new type", "the unknown type 99 at key 'k'", snapshot(ascii("REDIS0099c\1k"))),
-                bad("closed in the middle", "the connection was closed by the master", dialogue -> {
+                new Bad("silent snapshot", "Timeout receiving bulk data from MASTER", answer(FULL)),
+                new Bad("empty snapshot", "Failed trying to load the MASTER synchronization DB", answer(FULL + "$0\r\n")),
+                new Bad("no RDB", "this is no RDB", snapshot(ascii("HELLO WORLD, I AM NO RDB AT ALL"))),
+                new Bad("broken at the beginning", "Failed trying to load", snapshot(flipped(0.02))),
+                new Bad("broken in the middle", "Failed trying to load", snapshot(flipped(0.5))),
+                new Bad("broken near the end", "Failed trying to load", snapshot(flipped(0.97))),
+                new Bad("wrong checksum", "the checksum is wrong", snapshot(flipped(1))),
+                new Bad("too short", "Failed trying to load", snapshot(Arrays.copyOf(RDB, RDB.length - 5))),
+                new Bad("too long", "bytes behind the end of the RDB", snapshot(Arrays.copyOf(RDB, RDB.length + 5))),
+                new Bad("a type of another kind", "list", snapshot(withList())),
+                new Bad("a new type", "the unknown type 99 at key 'k'", snapshot(ascii("REDIS0099c\1k"))),
+                new Bad("closed in the middle", "the connection was closed by the master", dialogue -> {
                     dialogue.untilPsync();
                     dialogue.say(FULL + "$" + RDB.length + "\r\n").say(Arrays.copyOf(RDB, RDB.length / 2));
                 }),
-                bad("closed before the mark", "the connection was closed by the master", dialogue -> {
+                new Bad("closed before the mark", "the connection was closed by the master", dialogue -> {
                     dialogue.untilPsync();
                     dialogue.say(FULL + "$EOF:" + MARK + "\r\n").say(RDB);
                 }),
-                bad("mark too early", "Failed trying to load", dialogue -> {
+                new Bad("mark too early", "Failed trying to load", dialogue -> {
                     dialogue.untilPsync();
                     dialogue.say(FULL + "$EOF:" + MARK + "\r\n").say(Arrays.copyOf(RDB, RDB.length / 2)).say(MARK).listen();
                 }),
-                bad("mark too late", "bytes behind the end of the RDB", dialogue -> {
+                new Bad("mark too late", "bytes behind the end of the RDB", dialogue -> {
                     dialogue.untilPsync();
                     dialogue.say(FULL + "$EOF:" + MARK + "\r\n").say(RDB).say("more" + MARK).listen();
                 }));
@@ -156,32 +132,31 @@ class BadPrimariesTest {
         return file.toByteArray();
     }
 
-    @ParameterizedTest(name = "{0}")
-    @MethodSource("beforeTheStream")
-    void nothingIsTakenFrom(String name, String reason, Script script) {
-        nothingIsTaken(replica, reason, script);
+    @Simulated
+    void nothingIsTakenFromThem() {
+        try (Peer replica = Peer.start(Kind.GRANARY, "--repl-timeout", "1")) {
+            replica.ask("SET", "old", "data");
+            beforeTheStream().forEach(bad -> nothingIsTaken(replica, bad));
+        }
     }
 
-    static Stream<Arguments> badSnapshots() {
-        return beforeTheStream().filter(each -> each.get()[0].toString().matches("(broken|wrong check|too|a |mark|closed b).*"))
-                .filter(each -> !each.get()[0].equals("a web server"));
+    @Simulated
+    void theOldDataMakeNoRoomForABadSnapshot() {
+        try (Peer replica = Peer.start(Kind.GRANARY, "--repl-timeout", "1", "--repl-diskless-load", "disabled")) {
+            replica.ask("SET", "old", "data");
+            beforeTheStream().filter(bad -> bad.name().matches("(broken|wrong check|too|a type|a new|mark|closed b).*"))
+                    .forEach(bad -> nothingIsTaken(replica, bad));
+            assertThat(replica.log()).doesNotContain("Flushing old data", "there are no data now");
+        }
     }
 
-    @ParameterizedTest(name = "{0}")
-    @MethodSource("badSnapshots")
-    void theOldDataMakeNoRoomFor(String name, String reason, Script script) {
-        int logged = byFile.log().length();
-        nothingIsTaken(byFile, reason, script);
-        assertThat(byFile.log().substring(logged)).doesNotContain("Flushing old data", "there are no data now");
-    }
-
-    private static void nothingIsTaken(Peer replica, String reason, Script script) {
-        try (ScriptedPrimary primary = new ScriptedPrimary(script)) {
+    private static void nothingIsTaken(Peer replica, Bad bad) {
+        try (ScriptedPrimary primary = new ScriptedPrimary(bad.script())) {
             int logged = replica.log().length();
             replica.follow(primary.port());
-            await().until(() -> replica.log().substring(logged).contains(reason) && primary.connections() >= 2);
-            assertThat(replica.data()).isEqualTo(OLD);
-            assertThat(replica.linkIsUp()).isFalse();
+            await(bad.name()).until(() -> primary.connections() >= 2 && replica.log().substring(logged).contains(bad.reason()));
+            assertThat(replica.data()).as(bad.name()).isEqualTo(OLD);
+            assertThat(replica.linkIsUp()).as(bad.name()).isFalse();
         } finally {
             replica.lead();
         }
@@ -359,7 +334,7 @@ class BadPrimariesTest {
     }
 
     /** The replica waits longer before each attempt, because a full sync is expensive for the primary. */
-    @Test
+    @Simulated
     void whatAskingAgainDoesNotMendIsTriedEverMoreSeldom() {
         try (Peer node = Peer.start(Kind.GRANARY);
                 ScriptedPrimary primary = new ScriptedPrimary(snapshot(flipped(0.5)))) {
@@ -370,7 +345,7 @@ class BadPrimariesTest {
         }
     }
 
-    @Test
+    @Simulated
     void aPrimaryThatFallsSilentIsGivenUp() {
         try (Peer node = Peer.start(Kind.GRANARY, "--repl-timeout", "1");
                 ScriptedPrimary primary = new ScriptedPrimary(snapshot(RDB))) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.EitherServer;
 import io.granary.node.conformance.LiveServer.Kind;
+import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.CommandLine;
 import io.granary.slots.transcript.RandomCommands;
@@ -278,8 +279,7 @@ class ReplicationClientTest {
         }
     }
 
-    @Test
-    @Tag("system")
+    @Simulated
     void aNewPasswordForThePrimaryIsTriedAtOnce() {
         try (Peer primary = Peer.start(Kind.GRANARY); Peer node = Peer.start(Kind.GRANARY)) {
             primary.ask("CONFIG", "SET", "requirepass", "secret");
@@ -287,7 +287,7 @@ class ReplicationClientTest {
             await().until(() -> node.log().contains("Trying again in 4000 ms"));
             assertThat(node.info("replication").get("master_link_down_reason")).contains("NOAUTH");
             assertThat(node.text("CONFIG", "SET", "masterauth", "secret")).isEqualTo("OK");
-            await().atMost(3, TimeUnit.SECONDS).until(() -> node.info("replication").get("master_link_status").equals("up"));
+            await().atMost(1, TimeUnit.SECONDS).until(() -> node.info("replication").get("master_link_status").equals("up"));
             assertThat(node.info("replication")).doesNotContainKey("master_link_down_reason");
         }
     }
