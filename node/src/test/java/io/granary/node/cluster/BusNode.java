@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 
@@ -41,7 +42,7 @@ final class BusNode implements AutoCloseable {
                 directory.resolve("nodes.conf"),
                 List.of(),
                 new FileDisk(),
-                new SplittableRandom(),
+                new SplittableRandom(ThreadLocalRandom.current().nextLong()),
                 clock,
                 new SourceAddress(Configuration.initial()),
                 PeerNetwork.DIRECT,

@@ -64,7 +64,8 @@ final class EmbeddedClusterTest {
     @Simulated
     void theFirstWriteAfterARestGetsItsLease() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3); Jedis first = JedisClients.connection(cluster.node(0).port())) {
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(first.info("lease"))
+            // INFO shows 0 already in the last millisecond of the lease
+            await().during(Duration.ofMillis(100)).untilAsserted(() -> assertThat(first.info("lease"))
                     .contains("write_lease_held:1\r", "write_lease_remaining_ms:0\r"));
             assertThat(first.get("{06S}")).isNull();
             assertThat(first.set("{06S}", "value")).isEqualTo("OK");
