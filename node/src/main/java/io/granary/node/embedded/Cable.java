@@ -1,10 +1,10 @@
 package io.granary.node.embedded;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.ConnectTimeoutException;
-import io.netty.util.ReferenceCountUtil;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayDeque;
@@ -24,7 +24,7 @@ final class Cable extends ChannelDuplexHandler {
     private final EmbeddedNetwork network;
     private final int from;
     private final Queue<Runnable> outbound = new ArrayDeque<>();
-    private final Queue<Object> inbound = new ArrayDeque<>();
+    private final Queue<ByteBuf> inbound = new ArrayDeque<>();
     /** Set before the connection is dialled. */
     @SuppressWarnings("NullAway.Init")
     private ChannelHandlerContext context;
@@ -150,7 +150,10 @@ final class Cable extends ChannelDuplexHandler {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (inboundCut) {
-            inbound.add(message);
+            // the event loop reads the bytes of its other connections into the same buffer
+            ByteBuf read = (ByteBuf) message;
+            inbound.add(read.copy());
+            read.release();
             stopReading();
             limit();
         } else {
@@ -166,7 +169,7 @@ final class Cable extends ChannelDuplexHandler {
 
     private void end() {
         network.closed(this);
-        inbound.forEach(ReferenceCountUtil::release);
+        inbound.forEach(ByteBuf::release);
         inbound.clear();
         // these fail now, and release their bytes
         while (!outbound.isEmpty()) {

@@ -6,7 +6,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -20,7 +20,7 @@ final class StreamInlet extends ChannelInboundHandlerAdapter {
     private final PrimarySession stream;
     private final StreamReceiver source;
     /** What was read and is not applied yet. */
-    private final Queue<ByteBuf> waiting = new ArrayDeque<>();
+    private final Deque<ByteBuf> waiting = new ArrayDeque<>();
     private boolean held;
     private String reason = "the connection was closed";
 
@@ -31,9 +31,16 @@ final class StreamInlet extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        waiting.add((ByteBuf) message);
+        ByteBuf read = (ByteBuf) message;
+        waiting.add(read);
         if (!held) {
             applyWaiting(context);
+        }
+        if (!waiting.isEmpty()) {
+            // the event loop reads the bytes of its other connections into the same buffer
+            ByteBuf copy = read.copy();
+            waiting.removeLast().release();
+            waiting.add(copy);
         }
     }
 

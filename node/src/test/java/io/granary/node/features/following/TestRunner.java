@@ -6,6 +6,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.resp.Frame;
 import java.io.UncheckedIOException;
+import java.net.SocketTimeoutException;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +55,10 @@ final class TestRunner implements Runnable {
                     continue;
                 }
                 next = feed(owner, next);
-            } catch (UncheckedIOException _) {
+            } catch (UncheckedIOException failure) {
+                if (failure.getCause() instanceof SocketTimeoutException) {
+                    throw new AssertionError("the owner of slot " + slot + " neither answers nor closes the connection", failure);
+                }
                 rest();
             }
         }
