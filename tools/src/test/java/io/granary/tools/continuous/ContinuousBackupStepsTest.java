@@ -15,9 +15,24 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 class ContinuousBackupStepsTest {
 
+    @TempDir
+    private Path nodes;
+    @TempDir
+    private Path backup;
+
     @Simulated
-    void aBackupOutlivesRandomSteps(@TempDir Path nodes, @TempDir Path backup) throws IOException {
-        Plays.simulateCluster(nodes, Course.WITH_FILES, random -> List.of(
+    void aBackupOutlivesRandomSteps() throws IOException {
+        play(Course.WITH_FILES);
+    }
+
+    /** If no fault of the cluster stops them, slots change their owner much more often. */
+    @Simulated
+    void aBackupOutlivesPlannedChanges() throws IOException {
+        play(Course.PLANNED);
+    }
+
+    private void play(Course course) throws IOException {
+        Plays.simulateCluster(nodes, course, random -> List.of(
                 new ContinuousBackups(backup, Stream.of(Fault.values()).filter(_ -> random.nextBoolean()).toList())));
     }
 }

@@ -138,7 +138,7 @@ class ContinuousBackupTest {
         assertThat(tellNode(0, "GET", "{1}moves")).isEqualTo("b");
     }
 
-    /** Meanwhile the node tells its slots, and an offset that is too low. */
+    /** Meanwhile the node tells its slots, but not yet the end of its log. */
     @Simulated
     void aSecondWaitsForAPrimaryThatLoadsItsFiles() throws IOException {
         cluster.close();
@@ -148,10 +148,13 @@ class ContinuousBackupTest {
             for (int i = 0; i < 3; i++) {
                 tell("SET", "{1}" + i, "value");
             }
-            backup.awaitSecond(backup.latest() + 1);
+            // only the keys of a snapshot are delayed
+            tell("BGREWRITEAOF");
+            backup.awaitSecond(backup.latest() + 2);
             cluster.node(1).stop();
             second = Instant.now().getEpochSecond() + 2;
             cluster.node(1).start();
+            assertThat(Instant.now().getEpochSecond()).as("the end of the loading").isGreaterThan(second);
             backup.awaitSecond(second);
         }
 

@@ -7,10 +7,12 @@ import io.granary.node.endurance.feature.Feature;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.simulation.Simulation.Line;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
 import io.granary.tools.backup.Backup;
 import io.granary.tools.client.Address;
 import java.io.IOException;
@@ -27,7 +29,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -38,22 +43,38 @@ final class ContinuousBackups implements Feature {
 
     /** One for each of three shards. */
     private static final List<String> KEYS = List.of("a", "b", "c");
-    private static final int LINES_BEFORE_FAULT_MAX = 30;
-    private static final int LINES_MS_MAX = 1500;
+    private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
     private static final int DELAY_MS_MAX = 300;
+    private static final int LINES_PER_FAULT = 15;
+    private static final Pattern NEW_OWNER = Pattern.compile("Failover election won|finished\\. State");
 
-    /** What happens to the backup itself, and for how long at most. */
+    /** What happens to the backup itself after a line in the log of the play, and for how long at most. */
     enum Fault {
         KILL(1500), PAUSE(3000), SLOW_LINK(1500),
-        /** The backup hears nothing from one node, which may become a primary and be replaced meanwhile. */
-        CUT(6000),
-        /** The connections with one node end. */
-        RESET(1);
+        /** The connections with the node of the line end. */
+        RESET(1),
+        /** The backup hears nothing from the node of the line. */
+        CUT(1500),
+        /** The same when slots change their owner. They may do so again before the backup has seen the first change. */
+        CUT_OF_NEW_OWNER(6000);
 
         private final int msMax;
 
         Fault(int msMax) {
             this.msMax = msMax;
+        }
+
+        /** Returns the host of the line; null if no such line comes. */
+        Host awaitTrigger() {
+            List<Line> lines = Simulation.lines();
+            long endNanos = System.nanoTime() + WAIT_NANOS_MAX;
+            for (int i = lines.size(); Simulation.awaitLine(i, TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime())); i++) {
+                if (this == CUT_OF_NEW_OWNER ? NEW_OWNER.matcher(lines.get(i).text()).find()
+                        : ThreadLocalRandom.current().nextInt(LINES_PER_FAULT) == 0) {
+                    return lines.get(i).host();
+                }
+            }
+            return null;
         }
     }
 
@@ -81,6 +102,11 @@ final class ContinuousBackups implements Feature {
     }
 
     @Override
+    public boolean needsReplicas() {
+        return faults.contains(Fault.CUT_OF_NEW_OWNER);
+    }
+
+    @Override
     public void begin(ClusterClient client) {
         start(client);
         backup.awaitSecond(1);
@@ -99,12 +125,11 @@ final class ContinuousBackups implements Feature {
     /** Waits until the cluster is in the middle of a change. Then the backup has a fault, or its way to the changing node has. */
     private void disturb(ClusterClient client) {
         RandomGenerator random = ThreadLocalRandom.current();
-        int line = Simulation.lines().size() + random.nextInt(LINES_BEFORE_FAULT_MAX);
-        if (!Simulation.awaitLine(line, LINES_MS_MAX)) {
+        Fault fault = faults.get(random.nextInt(faults.size()));
+        Host node = fault.awaitTrigger();
+        if (node == null) {
             return;
         }
-        Host node = Simulation.lines().get(line).host();
-        Fault fault = faults.get(random.nextInt(faults.size()));
         int ms = random.nextInt(fault.msMax);
         Simulation.note("the backup has the fault " + fault + " for " + ms + " ms, after a line of " + node.name());
         switch (fault) {
@@ -117,7 +142,7 @@ final class ContinuousBackups implements Feature {
             }
             case PAUSE -> during(ms, host::pause, host::resume);
             case SLOW_LINK -> during(ms, () -> host.delayMs(random.nextInt(DELAY_MS_MAX)), () -> host.delayMs(0));
-            case CUT -> during(ms, () -> node.cutTowards(host), () -> node.healTowards(host));
+            case CUT, CUT_OF_NEW_OWNER -> during(ms, () -> node.cutTowards(host), () -> node.healTowards(host));
             case RESET -> host.resetConnectionsWith(node);
         }
     }
@@ -156,13 +181,17 @@ final class ContinuousBackups implements Feature {
     private Map<String, String> restore(Instant time) throws IOException {
         try (PointInTime point = PointInTime.of(folder, time)) {
             Map<String, String> data = new HashMap<>();
-            for (Backup.Part part : point.parts()) {
+            List<Backup.Part> parts = point.parts();
+            assertThat(parts.stream().filter(part -> !part.arriving()).flatMapToInt(part -> IntStream.of(part.slots().toArray())).sorted()
+                    .toArray()).as("the slots of %s", time).isEqualTo(SlotSet.ALL.toArray());
+            for (Backup.Part part : parts) {
                 read(part, data);
             }
             return data;
         }
     }
 
+    /** As in a restoration, the value at the owner of a slot counts if a node that imports the slot has the same key. */
     private static void read(Backup.Part part, Map<String, String> into) throws IOException {
         try (FileChannel file = FileChannel.open(part.file());
                 RdbReader reader = new RdbReader(file, file.size(), true, Integer.MAX_VALUE)) {
@@ -173,7 +202,7 @@ final class ContinuousBackups implements Feature {
                     String name = new String(key, StandardCharsets.US_ASCII);
                     String value = new String(entry.value().bytes().toArray(), StandardCharsets.US_ASCII);
                     if (part.slots().contains(Slot.of(key))) {
-                        assertThat(into.put(name, value)).as("%s in a second part", name).isNull();
+                        into.merge(name, value, (other, own) -> part.arriving() ? other : own);
                     }
                 }
             });
