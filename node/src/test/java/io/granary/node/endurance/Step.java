@@ -14,8 +14,9 @@ import java.util.random.RandomGenerator;
  * @param pauseMs how long after the beginning of this step the next one begins
  * @param slot {@link #ANY_SLOT}, or in a simulation one of the slots that clients use, as any number. The node is then one of its shard
  * @param waits whether the step waits for one of the rare {@link Moments} of a simulation
+ * @param promotes whether an operator orders a failover in the same shard soon. A replica shows what it has missed only as a primary
  */
-record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, boolean waits) {
+record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, boolean waits, boolean promotes) {
 
     static final int ANY_SLOT = -1;
 
@@ -28,6 +29,7 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, boolean
     private static final double SHARE_WITH_ANY_SLOT = 0.25;
     private static final double WAITING_SHARE_OF_SUDDEN = 0.75;
     private static final double WAITING_SHARE_OF_OTHERS = 0.2;
+    private static final double PROMOTING_SHARE_OF_FAULTS = 0.25;
     private static final double SHARE_OF_KINDS = 0.6;
 
     /** What happens, and how often compared with the others. */
@@ -70,7 +72,7 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, boolean
             int pauseMs = kind == Kind.LONG_SILENCE ? TrialCluster.NODE_TIMEOUT_MS + random.nextInt(ELECTION_MS_MAX)
                     : random.nextBoolean() ? random.nextInt(4) : random.nextInt(PAUSE_MS_MAX + 1);
             int node = random.nextInt(NODES);
-            steps.add(new Step(kind, node, Silence.values()[random.nextInt(Silence.values().length)], pauseMs, ANY_SLOT, false));
+            steps.add(new Step(kind, node, Silence.values()[random.nextInt(Silence.values().length)], pauseMs, ANY_SLOT, false, false));
         }
         return steps;
     }
@@ -90,12 +92,14 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, boolean
         return sequence(random, some, length).stream().map(step -> new Step(step.kind, step.node, step.silence,
                 step.kind == Kind.LONG_SILENCE ? step.pauseMs : stretch * step.pauseMs,
                 random.nextDouble() < SHARE_WITH_ANY_SLOT ? ANY_SLOT : firstSlot + random.nextInt(slots),
-                random.nextDouble() < (Kind.SUDDEN.contains(step.kind) ? WAITING_SHARE_OF_SUDDEN : WAITING_SHARE_OF_OTHERS))).toList();
+                random.nextDouble() < (Kind.SUDDEN.contains(step.kind) ? WAITING_SHARE_OF_SUDDEN : WAITING_SHARE_OF_OTHERS),
+                !Course.PLANNED.steps().contains(step.kind) && random.nextDouble() < PROMOTING_SHARE_OF_FAULTS)).toList();
     }
 
     @Override
     public String toString() {
         return kind + (kind == Kind.SHORT_SILENCE || kind == Kind.LONG_SILENCE ? " " + silence : "") + " " + node
-                + (slot == ANY_SLOT ? "" : " of shard " + slot) + (waits ? " in a rare moment" : "");
+                + (slot == ANY_SLOT ? "" : " of shard " + slot) + (waits ? " in a rare moment" : "")
+                + (promotes ? ", then a failover" : "");
     }
 }

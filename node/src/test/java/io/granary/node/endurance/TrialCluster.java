@@ -134,6 +134,9 @@ final class TrialCluster implements AutoCloseable {
             return null;
         }
         Simulation.note("step " + step + " at " + port);
+        if (step.promotes()) {
+            Thread.startVirtualThread(() -> promoteSoon(port));
+        }
         switch (step.kind()) {
             case BLACKOUT -> {
                 return cluster.nodes().stream().map(node -> CompletableFuture.supplyAsync(() -> end(node, true))).toList().stream()
@@ -161,19 +164,31 @@ final class TrialCluster implements AutoCloseable {
         return null;
     }
 
-    /** Waits for the moment of a simulated step, and returns its node. Within a shard, the step takes a node that has the role for it. */
+    /** Waits for the moment of a simulated step, and returns its node. */
     private int aim(Step step) {
         int port = (step.waits() ? moments.awaitRare() : OptionalInt.empty()).orElseGet(() -> {
             List<Integer> shard = step.slot() == Step.ANY_SLOT ? List.of() : shards.ofSlot(usedSlot(step));
             List<Integer> choices = shard.isEmpty() ? ports() : shard;
             return choices.get(step.node() % choices.size());
         });
+        return withRoleFor(step.kind(), port);
+    }
+
+    /** The node, or another one of its shard if only that one has the role for the step. */
+    private int withRoleFor(Step.Kind kind, int port) {
         List<Integer> shard = shards.ofNode(port);
-        return shard.isEmpty() ? port : switch (step.kind()) {
+        return shard.isEmpty() ? port : switch (kind) {
             case MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK -> shard.getFirst();
             case FAILOVER -> port == shard.getFirst() ? shard.getLast() : port;
             default -> port;
         };
+    }
+
+    private void promoteSoon(int port) {
+        Pause.ms(ThreadLocalRandom.current().nextInt(NODE_TIMEOUT_MS));
+        if (!over) {
+            take(new Step(Step.Kind.FAILOVER, ports().indexOf(port), Silence.PAUSE, 0, Step.ANY_SLOT, false, false));
+        }
     }
 
     private SimulatedMachines simulated() {
