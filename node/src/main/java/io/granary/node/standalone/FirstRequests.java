@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether the first requests of a client may run at a second owner of the standalone server, after the first one has failed
- * without an answer. Most clients begin with requests such as HELLO and SELECT, which change nothing. So they need not connect again.
+ * without an answer. Most clients begin with requests such as HELLO, SELECT and INFO, which change nothing. So they need not connect
+ * again.
  */
 final class FirstRequests {
 
@@ -46,6 +47,7 @@ final class FirstRequests {
     }
 
     private static boolean changesNothing(@Nullable Command<NodeCall> command) {
-        return command != null && (command.group() == Group.CONNECTION || command.is(CommandFlag.READONLY));
+        return command != null && (command.group() == Group.CONNECTION || command.is(CommandFlag.READONLY)
+                || command.name().equalsIgnoreCase("INFO"));
     }
 }

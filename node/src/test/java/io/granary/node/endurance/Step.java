@@ -58,6 +58,11 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, boolean
         }
     }
 
+    /** A step that begins at once, at the node with this index. */
+    static Step at(Kind kind, int node) {
+        return new Step(kind, node, Silence.PAUSE, 0, ANY_SLOT, false, false);
+    }
+
     /** A random sequence. Half of the pauses are so short that the steps overlap. */
     static List<Step> sequence(RandomGenerator random, Set<Kind> kinds, int length) {
         List<Kind> choices = new ArrayList<>();
