@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
@@ -41,6 +42,8 @@ final class ClusterStory {
     private final List<String> problems = Collections.synchronizedList(new ArrayList<>());
     /** When each step began, to compare it with the logs of the nodes. */
     private final List<String> timeline = new ArrayList<>();
+    /** How many clients have not finished a request yet. */
+    private final AtomicInteger unserved = new AtomicInteger();
     private volatile boolean over;
 
     private ClusterStory(Conditions conditions, List<Feature> features) {
@@ -106,9 +109,18 @@ final class ClusterStory {
                 }
                 Pause.ms(LAST_STEP_MS);
                 note(cluster.repair());
+                awaitFirstRequests();
             } finally {
                 over = true;
             }
+        }
+    }
+
+    /** The faults may have kept a client waiting from its first request on. */
+    private void awaitFirstRequests() {
+        long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(REPLY_MS_MAX);
+        for (int attempt = 0; unserved.get() > 0 && problems.isEmpty() && System.nanoTime() - endNanos < 0; attempt++) {
+            Pause.afterAttempt(attempt);
         }
     }
 
@@ -163,10 +175,12 @@ final class ClusterStory {
     /** Lets one client work until the end of the steps. It connects again when its connection has ended. */
     private void work(Feature feature, Feature.Worker worker) {
         boolean worked = false;
+        unserved.incrementAndGet();
         while (!over && problems.isEmpty()) {
             try (ClusterClient client = new ClusterClient(cluster.ports(), cluster.usedSlots(), REPLY_MS_MAX, () -> over)) {
                 while (!over) {
                     worker.work(client);
+                    unserved.addAndGet(worked ? 0 : -1);
                     worked = true;
                     rest();
                 }

@@ -25,7 +25,8 @@ final class Situations {
         Simulation.count("a kill during a slot move", log.during(MOVE_BEGINS, MOVE_ENDS, KILL, true));
         Simulation.count("a kill during a rewrite", log.during("file rewriting started", "Background AOF rewrite", KILL, true));
         Simulation.count("a kill during a full sync",
-                log.during("Full resync from master", "Finished with success|MASTER \\d", KILL, true));
+                log.during("Full resync from master", "Finished with success|MASTER \\d", KILL, true)
+                || log.during("Starting BGSAVE for SYNC", "with replica \\S+ (succeeded|lost)", KILL, true));
         Simulation.count("a kill of a candidate",
                 log.during("Starting a failover election", ELECTION + "|Reconfiguring|Clear FAIL state|unable to failover", KILL, true));
         Simulation.count("a partial sync after two failovers", log.inOrder(ELECTION, ELECTION, "Successful partial resynchronization"));

@@ -58,6 +58,8 @@ final class TrialCluster implements AutoCloseable {
     private static final int SLOW_LINK_MS_MAX = 300;
     private static final int FAULTS_PER_LONG_FAULT = 8;
     private static final int MOVED_SLOTS = 100;
+    /** Some features use hundreds of slots. */
+    private static final int MOVES_PER_STEP_MAX = 4;
     private static final long WAIT_SECONDS = 10;
     private static final long WHOLE_SECONDS = 60;
 
@@ -187,7 +189,7 @@ final class TrialCluster implements AutoCloseable {
     private void promoteSoon(int port) {
         Pause.ms(ThreadLocalRandom.current().nextInt(NODE_TIMEOUT_MS));
         if (!over) {
-            take(new Step(Step.Kind.FAILOVER, ports().indexOf(port), Silence.PAUSE, 0, Step.ANY_SLOT, false, false));
+            take(Step.at(Step.Kind.FAILOVER, ports().indexOf(port)));
         }
     }
 
@@ -406,9 +408,10 @@ final class TrialCluster implements AutoCloseable {
         }
         String there = others.get(ThreadLocalRandom.current().nextInt(others.size()));
         String here = nodes.lines().filter(line -> line.contains("myself")).findFirst().orElseThrow();
-        for (int slot : slots) {
-            int first = Math.min(slot, Slot.COUNT - MOVED_SLOTS);
-            if (move(port, first, there) && andBack) {
+        for (int i = 0, moves = 0; i < slots.size() && moves < MOVES_PER_STEP_MAX; i++) {
+            int first = Math.min(slots.get(i), Slot.COUNT - MOVED_SLOTS);
+            moves += move(port, first, there) ? 1 : 0;
+            if (moves > 0 && andBack) {
                 ports().stream().filter(other -> there.contains(":" + other + "@")).findFirst()
                         .ifPresent(target -> await(WAIT_SECONDS, () -> move(target, first, here)));
                 return;
