@@ -255,8 +255,17 @@ final class TcpSocket extends Endpoint {
                 abort();
             } else {
                 vanish();
+                if (peer != null && !peer.connected && peer.failure == null) {
+                    peer.repeatHandshake();
+                }
             }
         }
         fail(RESET);
+    }
+
+    /** The answer to the first packet is lost, so TCP sends this packet again. */
+    private void repeatHandshake() {
+        peer = null;
+        network.scheduler().after(network.retransmissionNanos(), () -> send(this::arrive));
     }
 }
