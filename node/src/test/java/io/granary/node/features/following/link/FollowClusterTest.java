@@ -200,8 +200,8 @@ class FollowClusterTest {
                     } catch (IOException | UncheckedIOException _) {
                         // the node has failed
                     }
-                    LockSupport.parkNanos(PAUSE_NANOS);
                 }
+                LockSupport.parkNanos(PAUSE_NANOS);
             }
         }
 
