@@ -1,7 +1,5 @@
 package io.granary.node.simulation;
 
-import static org.awaitility.Awaitility.await;
-
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
