@@ -255,7 +255,7 @@ final class TcpSocket extends Endpoint {
                 abort();
             } else {
                 vanish();
-                if (peer != null && !peer.connected && peer.failure == null) {
+                if (peer != null && !peer.connected && !peer.closed && peer.failure == null) {
                     peer.repeatHandshake();
                 }
             }
