@@ -84,6 +84,8 @@ public final class ContinuousBackup {
     private long heardNanos;
     /** The latest second whose moment has begun; 0 before the first one. */
     private long begun;
+    /** The latest second that was given up; 0 once a later one can be restored. */
+    private long givenUp;
     private volatile long latest;
 
     /**
@@ -198,6 +200,12 @@ public final class ContinuousBackup {
         requireAnswers(answers);
         awaited.learn(answers);
         long answeredMs = clock.unixMs();
+        try {
+            // A receiver may now cut its log where another one continues it. Then moments in the journal need this succession.
+            journal.write(answeredMs / SECOND_MS, awaited.successions());
+        } catch (IOException failure) {
+            throw ended(failure);
+        }
         Owners owners = Owners.of(answers);
         for (Iterator<MomentInProgress> each = open.iterator(); each.hasNext(); ) {
             MomentInProgress moment = each.next();
@@ -218,14 +226,22 @@ public final class ContinuousBackup {
             try {
                 journal.write(moment, awaited.successions());
             } catch (IOException failure) {
-                throw new IOException("the backup in " + folder + " has ended: " + Reason.of(failure) + UNAFFECTED, failure);
+                throw ended(failure);
             }
             latest = moment.at();
+            if (givenUp != 0 && latest > givenUp) {
+                givenUp = 0;
+                news.accept("From " + Instant.ofEpochSecond(latest) + " on, every second can be restored again");
+            }
         }
         for (Moment moment : missed) {
             news.accept("The second " + Instant.ofEpochSecond(moment.at())
                     + " cannot be restored, because a part of its data was not received. The next one can");
         }
+    }
+
+    private IOException ended(IOException disk) {
+        return new IOException("the backup in " + folder + " has ended: " + Reason.of(disk) + UNAFFECTED, disk);
     }
 
     /** Begins the moment of this second, and of those that this process has missed because the machine was busy. */
@@ -238,6 +254,7 @@ public final class ContinuousBackup {
                     + " s. If a second comes twice, its later data can be restored");
             open.clear();
             awaited.clear();
+            givenUp = 0;
             begun = second;
         }
         for (long next = Math.max(begun + 1, second - OPEN_MOMENTS_MAX); next <= second; next++) {
@@ -245,15 +262,21 @@ public final class ContinuousBackup {
             begun = next;
         }
         while (open.size() > OPEN_MOMENTS_MAX) {
-            open.removeFirst();
+            MomentInProgress oldest = open.removeFirst();
+            if (givenUp == 0) {
+                news.accept("The seconds from " + Instant.ofEpochSecond(oldest.at()) + " on cannot be restored: for " + OPEN_MOMENTS_MAX
+                        + " s, a primary with keys of the slots " + oldest.missing() + " has not answered, or has served no clients."
+                        + " The backup goes on trying");
+            }
+            givenUp = oldest.at();
         }
     }
 
     /** Runs on the thread that looks after the receivers. */
     private Void look(Receivers receivers, List<NodeAnswer> answers) throws IOException {
+        journal.sync();
         receivers.look(answers);
         watch.look(answers.stream().map(NodeAnswer::address).toList());
-        journal.sync();
         if (latest - noted >= NOTE_SECONDS) {
             noted = latest;
             BackupNote.write(answers.stream().map(NodeAnswer::address).toList(), access, noted);

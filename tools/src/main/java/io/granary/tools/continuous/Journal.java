@@ -67,7 +67,16 @@ final class Journal {
 
     /** Writes a moment, and the successions that the file of its day does not have yet. */
     void write(Moment moment, Collection<Succession> successions) throws IOException {
-        LocalDate today = dayOf(moment.at());
+        append(moment.at(), successions, json(moment) + "\n");
+    }
+
+    /** Writes the successions that the file of a second does not have yet. */
+    void write(long second, Collection<Succession> successions) throws IOException {
+        append(second, successions, "");
+    }
+
+    private void append(long second, Collection<Succession> successions, String last) throws IOException {
+        LocalDate today = dayOf(second);
         if (!today.equals(day)) {
             written.clear();
             day = today;
@@ -79,7 +88,9 @@ final class Journal {
                         .put("until", succession.until())).append('\n');
             }
         }
-        lines.append(json(moment)).append('\n');
+        if (lines.append(last).isEmpty()) {
+            return;
+        }
         Files.createDirectories(folder);
         Path file = folder.resolve(today + SUFFIX);
         // an interrupted write may have left a line without its end

@@ -45,6 +45,10 @@ final class MomentInProgress {
         return missing.isEmpty();
     }
 
+    SlotSet missing() {
+        return missing;
+    }
+
     Moment result() {
         return new Moment(at, lateMs, List.copyOf(shares));
     }
@@ -70,7 +74,7 @@ final class MomentInProgress {
         for (Move earlier : moves) {
             owners.moves().stream().filter(now -> now.isSameAs(earlier) && missing.contains(now.slot())).findFirst().ifPresent(now -> {
                 addShare(earlier.source().id(), earlier.source().offset(), SlotSet.of(now.slot()));
-                shares.add(new Share(now.target().id(), now.target().offset(), SlotSet.of(now.slot()), true));
+                now.targets().forEach(target -> shares.add(new Share(target.id(), target.offset(), SlotSet.of(now.slot()), true)));
             });
         }
         moves = owners.moves();

@@ -10,7 +10,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Which nodes have the data of which slots, by one round of answers. A slot is left out if that is uncertain.
@@ -23,11 +25,15 @@ record Owners(List<Claim> claims, List<Move> moves, Map<String, SlotSet> replica
     /** A primary has all keys of these slots. */
     record Claim(NodeAnswer primary, SlotSet slots) {}
 
-    /** The keys of a slot move one by one (CLUSTER SETSLOT), so each of two primaries has a part of them. */
-    record Move(int slot, NodeAnswer source, NodeAnswer target) {
+    /** The keys of a slot move one by one (CLUSTER SETSLOT), so each target has a part of them. An aborted move leaves a target. */
+    record Move(int slot, NodeAnswer source, List<NodeAnswer> targets) {
 
         boolean isSameAs(Move other) {
-            return slot == other.slot && source.id().equals(other.source.id()) && target.id().equals(other.target.id());
+            return slot == other.slot && source.id().equals(other.source.id()) && logs().equals(other.logs());
+        }
+
+        private List<String> logs() {
+            return targets.stream().map(NodeAnswer::id).toList();
         }
     }
 
@@ -40,7 +46,7 @@ record Owners(List<Claim> claims, List<Move> moves, Map<String, SlotSet> replica
         answers.stream().flatMap(answer -> answer.known().stream())
                 .filter(node -> !node.slots().isEmpty() && !serving.containsKey(node.id()))
                 .forEach(node -> ofOthers.merge(node.configEpoch(), SlotSet.of(node.slots()), SlotSet::plus));
-        Map<Integer, String> targets = targets(answers);
+        Map<Integer, Set<String>> targets = targets(answers);
 
         List<Claim> claims = new ArrayList<>();
         List<Move> moves = new ArrayList<>();
@@ -49,12 +55,12 @@ record Owners(List<Claim> claims, List<Move> moves, Map<String, SlotSet> replica
             SlotSet own = ofOthers.tailMap(primary.configEpoch(), false).values().stream()
                     .reduce(primary.slots().minus(taken), SlotSet::minus);
             taken = taken.plus(own);
-            for (Map.Entry<Integer, String> open : targets.entrySet()) {
-                if (own.contains(open.getKey()) && !open.getValue().equals(primary.nodeId())) {
+            for (Map.Entry<Integer, Set<String>> open : targets.entrySet()) {
+                List<String> others = open.getValue().stream().filter(id -> !id.equals(primary.nodeId())).toList();
+                if (own.contains(open.getKey()) && !others.isEmpty()) {
                     own = own.minus(SlotSet.of(open.getKey()));
-                    NodeAnswer target = serving.get(open.getValue());
-                    if (target != null) {
-                        moves.add(new Move(open.getKey(), primary, target));
+                    if (serving.keySet().containsAll(others)) {
+                        moves.add(new Move(open.getKey(), primary, others.stream().map(serving::get).toList()));
                     }
                 }
             }
@@ -64,15 +70,11 @@ record Owners(List<Claim> claims, List<Move> moves, Map<String, SlotSet> replica
     }
 
     /** The IDs of the nodes to which keys move one by one, by slot. The nodes do not answer at the same time, so only one may tell it. */
-    private static Map<Integer, String> targets(List<NodeAnswer> answers) {
-        Map<Integer, String> targets = new TreeMap<>();
+    private static Map<Integer, Set<String>> targets(List<NodeAnswer> answers) {
+        Map<Integer, Set<String>> targets = new TreeMap<>();
         for (NodeAnswer answer : answers) {
             for (OpenSlot open : answer.primary() ? answer.self().open() : List.<OpenSlot>of()) {
-                if (open.importing()) {
-                    targets.put(open.slot(), answer.nodeId());
-                } else {
-                    targets.putIfAbsent(open.slot(), open.peerId());
-                }
+                targets.computeIfAbsent(open.slot(), _ -> new TreeSet<>()).add(open.importing() ? answer.nodeId() : open.peerId());
             }
         }
         return targets;

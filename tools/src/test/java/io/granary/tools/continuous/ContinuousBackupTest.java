@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.tools.client.Address;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A continuous backup, and the restoration of its seconds. */
@@ -175,6 +177,34 @@ class ContinuousBackupTest {
 
         try (PointInTime point = PointInTime.of(folder, Instant.ofEpochSecond(second))) {
             assertThat(point.lateMs()).isLessThan(1000);
+        }
+    }
+
+    /** The log of the new primary may end before a second that is written already. The nodes may forget that before the next backup. */
+    @Simulated
+    void aFailoverIsWrittenDownWithoutAFurtherSecond() throws IOException {
+        cluster.close();
+        cluster = EmbeddedCluster.startWithReplicas(2, 1);
+        try (RunningBackup _ = RunningBackup.of(folder, Address.parse(cluster.node(0).address()))) {
+            cluster.node(2).stop();
+            cluster.node(0).stop();
+            tellNode(3, "CLUSTER", "FAILOVER", "TAKEOVER");
+
+            await().until(() -> !ContinuousBackup.journal(folder).around(Instant.now()).successions().isEmpty());
+        }
+    }
+
+    @Simulated
+    @Tag("system")
+    void secondsThatAreGivenUpAreReportedOnce() throws IOException {
+        try (RunningBackup backup = RunningBackup.of(folder, Address.parse(cluster.node(0).address()))) {
+            cluster.node(1).stop();
+            Pause.ms(125_000);
+            cluster.node(1).start();
+
+            await().until(() -> backup.news().stream().anyMatch(line -> line.endsWith("every second can be restored again")));
+            assertThat(backup.news()).filteredOn(line -> line.startsWith("The seconds from")).singleElement().asString()
+                    .contains("on cannot be restored: for 120 s, a primary with keys of the slots 8192-16383 has not answered");
         }
     }
 

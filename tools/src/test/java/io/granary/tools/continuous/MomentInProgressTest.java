@@ -69,6 +69,16 @@ class MomentInProgressTest {
     }
 
     @Test
+    void theTargetOfAnAbortedMoveHidesNoOtherTarget() {
+        for (int offset = 1; offset <= 2; offset++) {
+            add(Answers.of("A - 1 0-16383 [0->-T]", "a", offset), Answers.of("T - 0 [0-<-A]", "t", offset),
+                    Answers.of("X - 0 [0-<-A]", "x", offset));
+        }
+
+        assertShares(new Share("a", 1, REST), new Share("a", 1, FIRST), new Share("t", 2, FIRST, true), new Share("x", 2, FIRST, true));
+    }
+
+    @Test
     void theTargetHasAllKeysIfTheirMoveEndsBetweenTwoAnswers() {
         add(Answers.of("A - 1 0-16383 [0->-T]", "a", 100), Answers.of("T - 0 [0-<-A]", "t", 10));
         add(Answers.of("A - 1 0-16383 [0->-T]", "a", 200), Answers.of("T - 2 0", "t", 20));
