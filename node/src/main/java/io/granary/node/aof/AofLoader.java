@@ -190,9 +190,11 @@ final class AofLoader implements StreamFollower, LoadProgress {
             if (loaded.replication() != null) {
                 historyId = loaded.replication().id();
                 offset = loaded.replication().offset();
-                // the next file selects it too, unless a loss of power has taken its first lines
-                ofLog = false;
-                client.run(MemorySegment.ofArray(IncrementWriter.select(loaded.replication().database())));
+                if (loaded.replication().database() != client.database()) {
+                    // the next file selects it too, unless a loss of power has taken its first lines
+                    ofLog = false;
+                    client.run(MemorySegment.ofArray(IncrementWriter.select(loaded.replication().database())));
+                }
             }
             return Channels.newChannel(
                     new SequenceInputStream(new ByteArrayInputStream(loaded.unread()), Channels.newInputStream(source)));
