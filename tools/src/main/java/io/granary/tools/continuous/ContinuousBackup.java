@@ -76,7 +76,6 @@ public final class ContinuousBackup {
 
     private final Deque<MomentInProgress> open = new ArrayDeque<>();
     private final AwaitedMoments awaited = new AwaitedMoments();
-    private @Nullable Moment last;
     private Future<?> upkeep = CompletableFuture.completedFuture(null);
     private long prunedNanos;
     /** The second that the nodes know as that of their last backup. */
@@ -209,11 +208,10 @@ public final class ContinuousBackup {
         Owners owners = Owners.of(answers);
         for (Iterator<MomentInProgress> each = open.iterator(); each.hasNext(); ) {
             MomentInProgress moment = each.next();
-            moment.add(owners, answeredMs - moment.at() * SECOND_MS, last);
+            moment.add(owners, answeredMs - moment.at() * SECOND_MS);
             if (moment.isComplete()) {
                 each.remove();
-                last = moment.result();
-                awaited.add(last);
+                awaited.add(moment.result());
             }
         }
         return answers;
@@ -306,7 +304,7 @@ public final class ContinuousBackup {
     private void requireAnswers(List<NodeAnswer> answers) throws IOException {
         if (!answers.isEmpty()) {
             heardNanos = clock.nanos();
-        } else if (last == null && clock.nanos() - heardNanos > patienceNanos) {
+        } else if (latest == 0 && clock.nanos() - heardNanos > patienceNanos) {
             throw new IOException("no node of the cluster answers");
         }
     }

@@ -1,20 +1,18 @@
 package io.granary.tools.continuous;
 
 import io.granary.slots.SlotSet;
-import io.granary.tools.continuous.Journal.Succession;
 import io.granary.tools.continuous.Moment.Share;
 import io.granary.tools.continuous.Owners.Claim;
 import io.granary.tools.continuous.Owners.Move;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A moment for which not all slots have been found yet. Usually the first answers of the nodes contain all slots. A slot has no owner
- * while it moves to another primary, and during a failover. No client can write to the slot meanwhile, so the next owner can tell its data
- * at this moment.
+ * while it moves to another primary, and during a failover. Then its next owner counts, up to the offset that it tells first.
+ *
+ * <p>The offset at which a new primary has taken over would be nearer to the moment, but it is not safe. Between two answers, a slot may
+ * leave the shard before the failover and return after it. Then the former log lacks its keys, and not even the config epochs show this.
  *
  * <p>If the keys of a slot move one by one, the answer of the source counts together with the next answer of the target. So a key that
  * moves in between is in both answers, and not in none. If the move has ended in between, the new owner has all keys.
@@ -27,11 +25,6 @@ final class MomentInProgress {
     private long lateMs;
     /** Those of the last answers. */
     private List<Move> moves = List.of();
-    /**
-     * The nodes that were replicas after this moment, and the slots that their primaries had all the time. If one of them is a primary
-     * later, it has taken over these slots after this moment.
-     */
-    private final Map<String, SlotSet> replicas = new HashMap<>();
 
     MomentInProgress(long at) {
         this.at = at;
@@ -57,19 +50,11 @@ final class MomentInProgress {
      * Takes the next answers of the nodes.
      *
      * @param askedLateMs how much later than the moment the answers were complete
-     * @param before the moment before this one, or null
      */
-    void add(Owners owners, long askedLateMs, @Nullable Moment before) {
-        // also after a failover, because the former owner may have lived on for a while
+    void add(Owners owners, long askedLateMs) {
         lateMs = Math.max(lateMs, askedLateMs);
         for (Claim claim : owners.claims()) {
-            NodeAnswer primary = claim.primary();
-            SlotSet inherited = replicas.remove(primary.nodeId());
-            Succession succession = inherited != null && before != null ? takeOver(primary, inherited, before) : null;
-            if (inherited != null && succession != null) {
-                addShare(succession.previousId(), succession.until(), claim.slots().and(inherited));
-            }
-            addShare(primary.id(), primary.offset(), claim.slots());
+            addShare(claim.primary().id(), claim.primary().offset(), claim.slots());
         }
         for (Move earlier : moves) {
             owners.moves().stream().filter(now -> now.isSameAs(earlier) && missing.contains(now.slot())).findFirst().ifPresent(now -> {
@@ -78,7 +63,6 @@ final class MomentInProgress {
             });
         }
         moves = owners.moves();
-        owners.replicas().forEach((id, slots) -> replicas.merge(id, slots, SlotSet::and));
     }
 
     /** Lets a log count for those of these slots that are missing. */
@@ -87,15 +71,5 @@ final class MomentInProgress {
             shares.add(new Share(id, offset, slots.and(missing)));
             missing = missing.minus(slots);
         }
-    }
-
-    /**
-     * Where the primary has taken over; null if its log does not continue that of the owner of these slots at the moment before. There may
-     * have been other primaries since that moment, and their writes count.
-     */
-    private static @Nullable Succession takeOver(NodeAnswer primary, SlotSet slots, Moment before) {
-        boolean continues = before.shares().stream()
-                .anyMatch(share -> share.slots().intersects(slots) && primary.successionOf(share.id()) != null);
-        return continues ? primary.successions().getFirst() : null;
     }
 }

@@ -1,11 +1,9 @@
 package io.granary.tools.continuous;
 
 import io.granary.slots.SlotSet;
-import io.granary.tools.cluster.NodeEntry;
 import io.granary.tools.cluster.OpenSlot;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,9 +16,8 @@ import java.util.TreeSet;
  * Which nodes have the data of which slots, by one round of answers. A slot is left out if that is uncertain.
  *
  * @param claims no two of them have the same slot
- * @param replicas by the ID of each replica, the slots of its primary
  */
-record Owners(List<Claim> claims, List<Move> moves, Map<String, SlotSet> replicas) {
+record Owners(List<Claim> claims, List<Move> moves) {
 
     /** A primary has all keys of these slots. */
     record Claim(NodeAnswer primary, SlotSet slots) {}
@@ -66,7 +63,7 @@ record Owners(List<Claim> claims, List<Move> moves, Map<String, SlotSet> replica
             }
             claims.add(new Claim(primary, own));
         }
-        return new Owners(claims, moves, replicas(answers));
+        return new Owners(claims, moves);
     }
 
     /** The IDs of the nodes to which keys move one by one, by slot. The nodes do not answer at the same time, so only one may tell it. */
@@ -78,15 +75,5 @@ record Owners(List<Claim> claims, List<Move> moves, Map<String, SlotSet> replica
             }
         }
         return targets;
-    }
-
-    private static Map<String, SlotSet> replicas(List<NodeAnswer> answers) {
-        Map<String, SlotSet> replicas = new HashMap<>();
-        for (NodeAnswer answer : answers) {
-            String primaryId = answer.self().primaryId();
-            answer.known().stream().filter(node -> node.id().equals(primaryId)).map(NodeEntry::slots)
-                    .forEach(slots -> replicas.put(answer.nodeId(), SlotSet.of(slots)));
-        }
-        return replicas;
     }
 }

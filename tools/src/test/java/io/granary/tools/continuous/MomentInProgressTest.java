@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 /** A second begins while slots change their owner. In the second before, the node A had all slots, and its log was "a". */
 class MomentInProgressTest {
 
-    private static final Moment BEFORE = new Moment(1, 0, List.of(new Share("a", 50, SlotSet.ALL)));
     private static final SlotSet FIRST = SlotSet.of(0);
     private static final SlotSet REST = SlotSet.ALL.minus(FIRST);
 
@@ -19,7 +18,7 @@ class MomentInProgressTest {
 
     private void add(NodeAnswer... answers) {
         assertThat(moment.isComplete()).isFalse();
-        moment.add(Owners.of(List.of(answers)), 1, BEFORE);
+        moment.add(Owners.of(List.of(answers)), 1);
     }
 
     private void assertShares(Share... shares) {
@@ -27,28 +26,16 @@ class MomentInProgressTest {
         assertThat(moment.result().shares()).containsExactlyInAnyOrder(shares);
     }
 
+    /**
+     * Between the two answers, slot 0 moves to T, R replaces A, and the slot moves to R. So the log "a" ends without its keys. A failover
+     * alone gives the same answers, because a target that has the greatest config epoch takes no new one.
+     */
     @Test
-    void theSecondEndsWhereTheNewPrimaryHasTakenOver() {
-        add(Answers.of("R A 1; A - 1 0-16383", "a", 100));
-        add(Answers.of("R - 2 0-16383", "r", 500, new Succession("r", "a", 100)));
+    void theNewLogCountsBecauseASlotMayHaveBeenAwayDuringTheFailover() {
+        add(Answers.of("R A 1; A - 1 0-16383; T - 2", "a", 50));
+        add(Answers.of("R - 3 0-16383; T - 2", "r", 500, new Succession("r", "a", 100)));
 
-        assertShares(new Share("a", 100, SlotSet.ALL));
-    }
-
-    @Test
-    void afterTwoFailoversItHasTheWritesOfThePrimaryInBetween() {
-        add(Answers.of("R B 2; B - 2 0-16383", "b", 300));
-        add(Answers.of("R - 3 0-16383", "r", 500, new Succession("r", "b", 300), new Succession("r", "a", 100)));
-
-        assertShares(new Share("b", 300, SlotSet.ALL));
-    }
-
-    @Test
-    void aSlotThatArrivesAfterTheFailoverIsOnlyInTheNewLog() {
-        add(Answers.of("R A 1; A - 1 1-16383; T - 2 0", "a", 100));
-        add(Answers.of("R - 4 0-16383", "r", 500, new Succession("r", "a", 100)));
-
-        assertShares(new Share("a", 100, REST), new Share("r", 500, FIRST));
+        assertShares(new Share("r", 500, SlotSet.ALL));
     }
 
     @Test
