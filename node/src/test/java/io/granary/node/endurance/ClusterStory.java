@@ -119,9 +119,13 @@ final class ClusterStory {
     /** The faults may have kept a client waiting from its first request on. */
     private void awaitFirstRequests() {
         long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(REPLY_MS_MAX);
-        for (int attempt = 0; unserved.get() > 0 && problems.isEmpty() && System.nanoTime() - endNanos < 0; attempt++) {
+        for (int attempt = 0; needsMoreWork() && problems.isEmpty() && System.nanoTime() - endNanos < 0; attempt++) {
             Pause.afterAttempt(attempt);
         }
+    }
+
+    private boolean needsMoreWork() {
+        return unserved.get() > 0 || features.stream().anyMatch(Feature::needsMoreWork);
     }
 
     private void replacePrimary(int slot, Silence silence) {

@@ -35,6 +35,11 @@ public interface Feature extends AutoCloseable {
     /** The clients that work at the same time. */
     List<Worker> workers();
 
+    /** Whether the clients have done too little for {@link #check} so far. Then they go on for a while after the faults. */
+    default boolean needsMoreWork() {
+        return false;
+    }
+
     /** Compares what the cluster has with what the clients were promised. All nodes serve again, and the workers have ended. */
     void check(ClusterClient client) throws IOException;
 

@@ -82,6 +82,11 @@ final class Histories implements Feature {
     }
 
     @Override
+    public boolean needsMoreWork() {
+        return List.copyOf(history).stream().noneMatch(each -> each.outcome() == Outcome.DONE && each.action() instanceof Action.Swap);
+    }
+
+    @Override
     public void check(ClusterClient cluster) {
         try (Client last = new Client(Habit.WAITS, "the last reader")) {
             for (String tag : TAGS) {
@@ -98,7 +103,7 @@ final class Histories implements Feature {
         assertThat(anomalies).withFailMessage("%s%ntimes are nanoseconds: %d is %s in the logs",
                 anomalies.stream().map(Anomaly::toString).collect(Collectors.joining("\n")), System.nanoTime(),
                 LocalTime.now(ZoneId.systemDefault())).isEmpty();
-        assertThat(history).as("the changes").anyMatch(each -> each.outcome() == Outcome.DONE && each.action() instanceof Action.Swap);
+        assertThat(needsMoreWork()).as("the history lacks a confirmed swap").isFalse();
     }
 
     @Override

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** A key that has left with MIGRATE does not come back. If MIGRATE fails, the key is in the cluster, at the other server, or in both. */
@@ -16,7 +16,7 @@ final class MigratedKeys implements Feature {
     private static final int REST_MS_MAX = 200;
 
     private final Progress written = new Progress("the keys for MIGRATE");
-    private final Set<Long> gone = new TreeSet<>();
+    private final Set<Long> gone = new ConcurrentSkipListSet<>();
     private OtherServer target;
 
     @Override
@@ -38,6 +38,11 @@ final class MigratedKeys implements Feature {
             ClusterClient.noteMoment(ClusterClient.slotOf(TAG), "a key has left");
             Pause.ms(ThreadLocalRandom.current().nextInt(REST_MS_MAX));
         }
+    }
+
+    @Override
+    public boolean needsMoreWork() {
+        return gone.isEmpty();
     }
 
     @Override
