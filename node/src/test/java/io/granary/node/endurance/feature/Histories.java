@@ -83,7 +83,7 @@ final class Histories implements Feature {
 
     @Override
     public boolean needsMoreWork() {
-        return List.copyOf(history).stream().noneMatch(each -> each.outcome() == Outcome.DONE && each.action() instanceof Action.Swap);
+        return history.stream().noneMatch(each -> each.outcome() == Outcome.DONE && each.action() instanceof Action.Swap);
     }
 
     @Override
