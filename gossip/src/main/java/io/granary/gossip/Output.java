@@ -31,6 +31,9 @@ public sealed interface Output {
     /** The cluster looks different now. */
     record Publish(ClusterView view) implements Output {}
 
+    /** Another node has a new process. If its host has lost its power, connections to the former process may still look open. */
+    record Restarted(NodeId node) implements Output {}
+
     /** Delete the keys of slots that this node has lost to another. This always follows the view that names the new owner. */
     record DropKeys(int[] slots) implements Output {}
 

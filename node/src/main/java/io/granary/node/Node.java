@@ -182,6 +182,7 @@ public final class Node implements Server {
             features.forEach(NodeFeature::servesLess);
             lookForStandaloneOwners.run();
         });
+        cluster.onRestart(node -> entrances.forEach(entrance -> entrance.restarted(node)));
         copies.replication().onFollow(() -> {
             blocked.followed();
             features.forEach(NodeFeature::servesLess);

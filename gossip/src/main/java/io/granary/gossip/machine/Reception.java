@@ -197,6 +197,9 @@ final class Reception {
         if (older) {
             return false;
         }
+        if (before != null && !sameProcess) {
+            state.out.add(new Output.Restarted(sender.id));
+        }
         sender.newest = stamp;
         sender.newestLinkOrder = sameProcess ? Math.max(sender.newestLinkOrder, link.order) : link.order;
         return true;

@@ -337,7 +337,7 @@ final class SimulatedNode implements Station {
             case Output.Close(long link) -> network.close(this, link);
             case Output.Save save -> save(save);
             case Output.Publish(ClusterView published) -> view = published;
-            case Output.DropKeys _ -> { }
+            case Output.DropKeys _, Output.Restarted _ -> { }
             case Output.Promote _ -> replication.promote();
             case Output.Follow follow -> replication.follow(follow);
             case Output.PauseWrites(long forMs) -> replication.pause(forMs);

@@ -153,6 +153,13 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         }
     }
 
+    /** Sets the listener that gets each other node as soon as a new process of it is heard. It must return quickly. */
+    public void onRestart(Consumer<NodeId> told) {
+        if (driver != null) {
+            driver.onRestart(told);
+        }
+    }
+
     /** Tells the other nodes which version of the shared document this node has; empty if it shares nothing. */
     public void shareVersion(String version) {
         if (driver != null) {

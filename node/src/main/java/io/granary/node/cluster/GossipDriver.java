@@ -75,6 +75,7 @@ public final class GossipDriver {
     private @Nullable Gossip machine;
     private @Nullable EventForwarder events;
     private Consumer<Map<NodeId, String>> versions = _ -> { };
+    private volatile Consumer<NodeId> onRestart = _ -> { };
     /** Set by {@link #start}, before the machine exists. */
     @SuppressWarnings("NullAway.Init")
     private ReplicationOrders replication;
@@ -211,6 +212,11 @@ public final class GossipDriver {
     /** As {@link PublishedView#onServingLess}. */
     public void onServingLess(Runnable told) {
         shown.onServingLess(told);
+    }
+
+    /** As {@link Cluster#onRestart}. */
+    void onRestart(Consumer<NodeId> told) {
+        onRestart = told;
     }
 
     /** Asks the machine for a change, and waits for its answer. Not to be called on the bus's thread. */
@@ -428,6 +434,7 @@ public final class GossipDriver {
             case Output.Close(long link) -> bus.close(link);
             case Output.Save save -> store.save(save, this::saved);
             case Output.Publish(ClusterView view) -> shown.publish(view, replication);
+            case Output.Restarted(NodeId node) -> onRestart.accept(node);
             case Output.DropKeys(int[] slots) -> shown.drop(slots);
             case Output.Promote(long epoch) -> shown.promote(epoch, replication);
             case Output.Reelected(long epoch) -> replication.reelected(epoch);

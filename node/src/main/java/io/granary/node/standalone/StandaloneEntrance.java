@@ -28,7 +28,9 @@ import io.netty.channel.WriteBufferWaterMark;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -72,6 +74,8 @@ public final class StandaloneEntrance implements StandaloneClients {
     private final TextSetting port;
     private final TextSetting securedPort;
     private final Set<Join> joins = ConcurrentHashMap.newKeySet();
+    /** All open connections to present and former owners. Only the clients' event loop uses the map. */
+    private final Map<Channel, NodeId> dialled = new LinkedHashMap<>();
     private final LongAdder bytes = new LongAdder();
 
     /**
@@ -196,8 +200,19 @@ public final class StandaloneEntrance implements StandaloneClients {
     /** Starts to connect to the owner, on the event loop of the clients. */
     ChannelFuture connect(NodeView owner, ChannelHandler handler) {
         ChannelFuture connecting = nodes.connect(owner, loop(), CONNECT_MS, handler);
-        connecting.channel().config().setWriteBufferWaterMark(waitingBytes());
+        Channel channel = connecting.channel();
+        channel.config().setWriteBufferWaterMark(waitingBytes());
+        dialled.put(channel, owner.id());
+        channel.closeFuture().addListener(_ -> dialled.remove(channel));
         return connecting;
+    }
+
+    /**
+     * Closes all connections to a node that has a new process. After a loss of power, no end of these connections arrives. A client would
+     * wait for its reply for ever, or send its first write into a dead prepared connection. From any thread.
+     */
+    public void restarted(NodeId node) {
+        loop().execute(() -> dialled.keySet().stream().filter(each -> node.equals(dialled.get(each))).toList().forEach(Channel::close));
     }
 
     /** The event loop of the clients. */

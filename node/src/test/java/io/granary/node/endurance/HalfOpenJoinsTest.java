@@ -2,39 +2,65 @@ package io.granary.node.endurance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
-import io.granary.slots.transcript.Connection;
-import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 
-/** If the owner of the standalone server loses its power, the other nodes keep the connections that they have prepared for clients. */
+/**
+ * The owner of the standalone server loses its power, and is back before the other nodes regard it as failed. No end of their connections
+ * to it arrives.
+ */
 class HalfOpenJoinsTest {
 
-    private static final int CLIENTS = 10;
+    private static final int SETTLE_MS = 1000;
 
-    /** A {@link Connection} begins with INFO, as ioredis does. */
-    @Simulated
-    void aClientThatBeginsWithInfoIsServedAfterTheOwnerHasStartedAgain() throws IOException {
-        int port = NodePorts.next();
-        try (TrialCluster cluster = new TrialCluster(new Conditions(Course.WITH_FILES, 0, List.of(), 0, null),
-                List.of("--standalone-port", Integer.toString(port), "--standalone-port-shared", "yes"))) {
-            assertServed(port);
-            Pause.ms(TrialCluster.NODE_TIMEOUT_MS);
-            assertThat(cluster.take(Step.at(Step.Kind.POWER_LOSS, 0))).isNull();
-            Pause.ms(TrialCluster.NODE_TIMEOUT_MS);
-            assertThat(cluster.repair()).isNull();
-            assertServed(port);
+    private TrialCluster cluster;
+    /** The standalone port of a node that is not the owner. */
+    private int port;
+
+    @BeforeEach
+    void start() {
+        cluster = new TrialCluster(new Conditions(Course.WITH_FILES, 0, List.of(), 0, null), List.of("--cluster-node-timeout", "15000"));
+        port = NodePorts.next();
+        try (Wire operator = Wire.to(cluster.ports().getLast())) {
+            assertThat(operator.ask("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
         }
     }
 
-    /** The clients come to any nodes, which then prepare connections for further ones. */
-    private static void assertServed(int port) throws IOException {
-        for (int i = 0; i < CLIENTS; i++) {
-            try (Connection client = Connection.to(port)) {
-                assertThat(client.ask("SET", "key", "value").text()).isEqualTo("OK");
-            }
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    @Simulated
+    void aClientThatWaitsForAReplyLosesItsConnectionAndItsRequestsDoNotRunAgain() {
+        try (Wire client = Wire.to(port)) {
+            client.request("INCR", "runs").request("BLPOP", "jobs", "0");
+            assertThat(client.reply()).isEqualTo("(integer) 1");
+            restartOwner();
+            assertThat(client.rest()).isEmpty();
         }
+        try (Wire client = Wire.to(port)) {
+            assertThat(client.ask("GET", "runs")).isEqualTo("\"1\"");
+        }
+    }
+
+    @Simulated
+    void aLaterClientThatBeginsWithAWriteIsServed() {
+        restartOwner();
+        try (Wire client = Wire.to(port)) {
+            assertThat(client.ask("INCR", "runs")).isEqualTo("(integer) 1");
+        }
+    }
+
+    /** Before that, the other node has time to prepare its connections, and all requests reach the owner. */
+    private void restartOwner() {
+        Pause.ms(SETTLE_MS);
+        assertThat(cluster.take(Step.at(Step.Kind.POWER_LOSS, 0))).isNull();
+        assertThat(cluster.repair()).isNull();
     }
 }

@@ -104,7 +104,7 @@ class PreparedConnectionsTest {
 
     /** The client keeps its connection. If the request may have changed data, it has to know that it got no answer. */
     @ParameterizedTest
-    @CsvSource({"PING, PONG", "GET key, '\"value\"'", "SET key other, "})
+    @CsvSource({"PING, PONG", "INFO nothing, '\"\"'", "GET key, '\"value\"'", "SET key other, "})
     @Timeout(60)
     void aRequestThatChangesNothingRunsAgainIfTheOwnerFails(String request, String reply) throws IOException {
         LosingOwner network = new LosingOwner();
