@@ -90,7 +90,7 @@ public final class Node implements Server {
         base = Foundation.of(configuration, surroundings, log, shutdown, condition, this::halt);
         storage = Storage.of(base, this::allocator);
         clients = Clients.of(base, storage, this::table);
-        peers = new Peers(base, storage, clients, this::loops);
+        peers = new Peers(base, storage, clients, this::loops, this::makeDurable);
         copies = Copies.of(base, storage, clients, peers, this);
         moves = Moves.of(base, storage, peers, copies, this);
         Features optional = Features.of(base, storage, clients, peers, copies, this);
@@ -293,6 +293,10 @@ public final class Node implements Server {
         copies.replication().start();
         peers.formation().start(() -> copies.replication().state().connected());
         features.forEach(NodeFeature::serving);
+    }
+
+    private boolean makeDurable(long offset) {
+        return copies.appendOnlyFile().makeDurable(offset);
     }
 
     private void followAsConfigured() {

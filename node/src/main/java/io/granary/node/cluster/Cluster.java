@@ -37,6 +37,7 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -66,6 +67,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     /**
      * @param units the log that replicas read
      * @param changes the changes that wait while writes are paused
+     * @param durable whether the log is on disk up to an offset, or need not be there. If not, it will be soon
      * @param broken called once if the gossip machine contradicts itself: the node has to stop
      * @param ending whether the node is about to shut down
      */
@@ -74,6 +76,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
             Keyspace keyspace,
             UnitLog units,
             OwnChanges changes,
+            LongPredicate durable,
             Disk disk,
             RandomGenerator random,
             Clock clock,
@@ -99,13 +102,14 @@ public final class Cluster implements ClusterServices, AutoCloseable {
             loadedSlots = null;
             return;
         }
+        UnfinishedDeletions unfinished = new UnfinishedDeletions(disk, settings.nodesFile(), log);
         lostSlots = new LostSlots(
                 keyspace, this::view, units, changes, configuration.flag("lazyfree-lazy-server-del"),
-                new UnfinishedDeletions(disk, settings.nodesFile(), log), log);
+                unfinished, this::replicationOffset, durable, log);
         loadedSlots = new LoadedSlots(keyspace, this, lostSlots.former(), log);
         driver = new GossipDriver(
                 settings.gossip(), settings.nodesFile(), dataFiles(configuration), disk, random, clock,
-                new SourceAddress(configuration), network, tls, protection, lostSlots::drop, broken, pubsub, log);
+                new SourceAddress(configuration), network, tls, protection, lostSlots::drop, unfinished, broken, pubsub, log);
         events = driver.forwardEvents(configuration.flag("cluster-keyspace-events"), pubsub);
         settings.onChange(() -> driver.reconfigure(settings.gossip()));
         sendLimit.onChange(() -> driver.sendLimit(sendLimit.value()));

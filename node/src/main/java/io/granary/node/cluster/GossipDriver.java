@@ -61,6 +61,7 @@ public final class GossipDriver {
 
     private final GossipSettings initialSettings;
     private final NodesFileStore store;
+    private final UnfinishedDeletions unfinished;
     private final RandomGenerator random;
     private final Clock clock;
     private final Consumer<Throwable> broken;
@@ -95,9 +96,10 @@ public final class GossipDriver {
      * @param source the local address for connections to other nodes
      * @param network the connections to other nodes
      * @param dropKeys gets the slots whose keys are to be deleted; may take long
+     * @param unfinished gets these slots before the nodes file is saved
      * @param broken called once if the machine contradicts itself, which is a bug of Granary: the node has to stop
      */
-    public GossipDriver(
+    GossipDriver(
             GossipSettings settings,
             Path nodesFile,
             List<Path> data,
@@ -109,12 +111,14 @@ public final class GossipDriver {
             NodeTls tls,
             PeerProtection protection,
             Consumer<int[]> dropKeys,
+            UnfinishedDeletions unfinished,
             Consumer<Throwable> broken,
             PubSub pubsub,
             NodeLog log) {
         this.initialSettings = settings;
         this.nodeTimeoutMs = settings.nodeTimeoutMs();
-        this.store = new NodesFileStore(disk, nodesFile, data, log);
+        this.store = new NodesFileStore(disk, nodesFile, data, unfinished, log);
+        this.unfinished = unfinished;
         this.random = random;
         this.clock = clock;
         this.broken = broken;
@@ -403,7 +407,9 @@ public final class GossipDriver {
         }
         told = input instanceof Input.Replicated(ReplicationStatus status) ? status : told;
         if (machine != null) {
-            machine.handle(nowMs(), input).forEach(this::carryOut);
+            List<Output> outputs = machine.handle(nowMs(), input);
+            outputs.forEach(this::noteLostSlots);
+            outputs.forEach(this::carryOut);
         }
         if (rare && machine != null) {
             tickWithin(machine.tickMs());
@@ -424,6 +430,14 @@ public final class GossipDriver {
     void countReceived(MessageType type) {
         if (machine != null) {
             machine.countReceived(type);
+        }
+    }
+
+    /** Leaves out slots that were migrating key by key: their keys may be the only copy, and stay for a while. */
+    private void noteLostSlots(Output output) {
+        if (output instanceof Output.DropKeys(int[] slots)) {
+            ClusterView before = view();
+            unfinished.add(SlotSet.of(slots).filter(slot -> before == null || !before.migrating().containsKey(slot)));
         }
     }
 

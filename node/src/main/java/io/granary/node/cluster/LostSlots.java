@@ -18,6 +18,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
+import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -27,7 +29,7 @@ import java.util.function.Supplier;
 public final class LostSlots implements AutoCloseable {
 
     private static final int TOLD_UNDER_ONE_LOCK = 64;
-    private static final long CONFIRMATION_POLL_NANOS = 20_000_000;
+    private static final long POLL_NANOS = 20_000_000;
 
     private final Keyspace keyspace;
     private final Supplier<ClusterView> view;
@@ -35,6 +37,8 @@ public final class LostSlots implements AutoCloseable {
     private final ImplicitDeletes removals;
     private final OwnChanges changes;
     private final UnfinishedDeletions unfinished;
+    private final LongSupplier offset;
+    private final LongPredicate durable;
     private final NodeLog log;
     private final ExecutorService worker =
             Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("lost-slots").factory());
@@ -44,15 +48,19 @@ public final class LostSlots implements AutoCloseable {
     /**
      * @param units the log in which replicas read the deletions
      * @param lazily whether replicas get UNLINK instead of DEL
+     * @param offset the end of the replication log
+     * @param durable whether the log is on disk up to an offset, or need not be there. If not, it will be soon
      */
     LostSlots(
             Keyspace keyspace, Supplier<ClusterView> view, UnitLog units, OwnChanges changes, BooleanSetting lazily,
-            UnfinishedDeletions unfinished, NodeLog log) {
+            UnfinishedDeletions unfinished, LongSupplier offset, LongPredicate durable, NodeLog log) {
         this.keyspace = keyspace;
         this.view = view;
         this.units = units;
         this.changes = changes;
         this.unfinished = unfinished;
+        this.offset = offset;
+        this.durable = durable;
         this.removals = new ImplicitDeletes(units, lazily);
         this.log = log;
     }
@@ -64,12 +72,17 @@ public final class LostSlots implements AutoCloseable {
 
     /**
      * Starts to delete the keys of slots that the gossip machine has found lost, and returns at once. The machine may have found
-     * that a while ago. So keys stay if this node has become a replica since, or if a slot migration is importing the slot.
+     * that a while ago. So keys stay if this node has become a replica since, or if a slot migration is moving the slot.
      */
     void drop(int[] slots) {
+        if (slots.length == 0) {
+            return;
+        }
         unfinished.add(SlotSet.of(slots));
         worker.execute(() -> {
-            drop(slots, slot -> !view.get().myself().is(NodeFlag.REPLICA) && !keyspace.hidden().contains(slot), unfinished::save);
+            drop(slots, this::isStillLost, unfinished::save);
+            units.wake();
+            awaitDisk();
             if (closed) {
                 unfinished.save();
             } else {
@@ -77,6 +90,23 @@ public final class LostSlots implements AutoCloseable {
                 unfinished.saveIfKept();
             }
         });
+    }
+
+    private boolean isStillLost(int slot) {
+        ClusterView now = view.get();
+        return !now.myself().is(NodeFlag.REPLICA) && !keyspace.hidden().contains(slot)
+                && now.handOvers().grants().stream().noneMatch(grant -> grant.slots().contains(slot));
+    }
+
+    /**
+     * Waits until the append-only file has the deletions, because a restart would bring the keys back until then. A node without this
+     * file does not wait for its next snapshot. The new owner may not have saved the keys either, so old keys may be the only copy.
+     */
+    private void awaitDisk() {
+        long end = offset.getAsLong();
+        while (!closed && !changes.ofPrimary() && !durable.test(end)) {
+            LockSupport.parkNanos(POLL_NANOS);
+        }
     }
 
     /** The slots whose keys the last process has not deleted completely. */
@@ -93,7 +123,7 @@ public final class LostSlots implements AutoCloseable {
         if (!former().isEmpty()) {
             worker.execute(() -> {
                 while (!closed && !view.get().ok()) {
-                    LockSupport.parkNanos(CONFIRMATION_POLL_NANOS);
+                    LockSupport.parkNanos(POLL_NANOS);
                 }
             });
         }

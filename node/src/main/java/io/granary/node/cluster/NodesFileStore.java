@@ -47,6 +47,7 @@ final class NodesFileStore {
     private final Disk disk;
     private final AtomicFile file;
     private final List<Path> data;
+    private final UnfinishedDeletions unfinished;
     private final NodeLog log;
     private final ExecutorService writer = Executors.newSingleThreadExecutor(
             ThreadPriority.PROMPT.factory(Thread.ofPlatform().daemon().name("nodes-file")));
@@ -55,11 +56,15 @@ final class NodesFileStore {
     /** Whether the last save that needed an fsync has failed, or the copy after it. Used only by the writer thread. */
     private boolean owed;
 
-    /** @param data files of which at least one exists if the node has ever had keys */
-    NodesFileStore(Disk disk, Path path, List<Path> data, NodeLog log) {
+    /**
+     * @param data files of which at least one exists if the node has ever had keys
+     * @param unfinished saved before the nodes file
+     */
+    NodesFileStore(Disk disk, Path path, List<Path> data, UnfinishedDeletions unfinished, NodeLog log) {
         this.disk = disk;
         this.data = List.copyOf(data);
         this.file = new AtomicFile(disk, path);
+        this.unfinished = unfinished;
         this.log = log;
     }
 
@@ -145,6 +150,7 @@ final class NodesFileStore {
         byte[] content = save.text().getBytes(StandardCharsets.UTF_8);
         try {
             if (synced) {
+                unfinished.save();
                 file.replace(content);
             } else {
                 file.write(content);

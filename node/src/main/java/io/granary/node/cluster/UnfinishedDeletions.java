@@ -8,11 +8,12 @@ import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Objects;
 
 /**
  * The slots that this node has lost and whose keys it is still deleting, in a file beside {@code cluster-config-file}. If the process ends
- * before the last key is gone, the next one goes on. Without the file, it would take the keys for data that no other node has, and refuse
- * to import the slot again.
+ * before the last deletion is on disk, the next one goes on. Without the file, it would take the keys for data that no other node has, and
+ * mark the slot as importing. So a slot enters this file before the nodes file says that the slot is lost.
  */
 final class UnfinishedDeletions {
 
@@ -20,15 +21,20 @@ final class UnfinishedDeletions {
     private final Path file;
     private final NodeLog log;
     private final SlotSet former;
-    private SlotSet slots = SlotSet.EMPTY;
+    /** Held while the file is written. The bus thread never takes it. */
+    private final Object writing = new Object();
+    private SlotSet slots;
     /** Whether the file differs from {@link #slots}. */
     private volatile boolean changed;
+    /** Whether the last write has failed. Guarded by {@link #writing}. */
+    private boolean failing;
 
     UnfinishedDeletions(Disk disk, Path nodesFile, NodeLog log) {
         this.disk = disk;
         this.log = log;
         file = nodesFile.resolveSibling(nodesFile.getFileName() + ".lost").toAbsolutePath();
         former = read();
+        slots = former;
     }
 
     private SlotSet read() {
@@ -65,16 +71,23 @@ final class UnfinishedDeletions {
 
     /** As {@link #save}, if there is a file. Most deletions end at once and need none. */
     void saveIfKept() {
-        if (changed && disk.exists(file)) {
-            save();
+        synchronized (writing) {
+            if (changed && disk.exists(file)) {
+                save();
+            }
         }
     }
 
-    /** Writes the slots if they have changed. Only one thread may call this, and it must not hold a lock of a slot. */
+    /** Writes the slots if they have changed. The caller must not hold a lock of a slot. */
     void save() {
-        if (!changed) {
-            return;
+        synchronized (writing) {
+            if (changed) {
+                saveNow();
+            }
         }
+    }
+
+    private void saveNow() {
         SlotSet now;
         synchronized (this) {
             changed = false;
@@ -85,9 +98,16 @@ final class UnfinishedDeletions {
                 write(now);
             } else if (disk.exists(file)) {
                 disk.delete(file);
+                // if a loss of power brought the file back, it could name a slot that has new keys
+                disk.syncDirectory(Objects.requireNonNull(file.getParent()));
             }
+            failing = false;
         } catch (IOException failure) {
-            log.warning(file + " cannot be written: " + DiskReason.of(failure));
+            if (!failing) {
+                log.warning(file + " cannot be written: " + DiskReason.of(failure));
+            }
+            failing = true;
+            changed = true;
         }
     }
 

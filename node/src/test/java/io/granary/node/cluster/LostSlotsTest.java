@@ -27,6 +27,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,7 +108,7 @@ final class LostSlotsTest {
         try (LostSlots next = lostSlots(view, new UnreadLog())) {
             assertThat(next.former()).isEqualTo(SlotSet.of(lost));
             next.resume();
-            await().until(() -> keysIn(lost) == 0);
+            await().until(() -> keysIn(lost) == 0 && !Files.exists(folder.resolve("nodes.conf.lost")));
         }
         try (LostSlots last = lostSlots(view, new UnreadLog())) {
             assertThat(last.former()).isEqualTo(SlotSet.EMPTY);
@@ -149,7 +150,8 @@ final class LostSlotsTest {
     private LostSlots lostSlots(ClusterView view, UnitLog units) {
         return new LostSlots(
                 keyspace, () -> view, units, new OwnChanges(condition), Configuration.of().flag("lazyfree-lazy-server-del"),
-                new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), NodeLog.silent()), NodeLog.silent());
+                new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), NodeLog.silent()), () -> 0, _ -> true,
+                NodeLog.silent());
     }
 
     private int put(String key) {

@@ -40,7 +40,7 @@ class NodesFileStoreTest {
     @BeforeEach
     void open() {
         store = new NodesFileStore(watched(new FileDisk()), folder.resolve("nodes.conf"), List.of(folder.resolve("dump.rdb")),
-                NodeLog.silent());
+                new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), NodeLog.silent()), NodeLog.silent());
     }
 
     @AfterEach

@@ -12,11 +12,13 @@ import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.random.RandomGenerator;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -107,6 +109,53 @@ class ChangesWithoutClientsTest {
                 assertThat(client.ask("DBSIZE").text()).isEqualTo(Integer.toString(KEYS));
             }
         }
+    }
+
+    /** The source would take the keys for the only copy. A repair would then bring back keys that clients have deleted at the owner. */
+    @Simulated
+    void keysOfASlotThatHasLeftDoNotComeBackWithALossOfPower() throws IOException {
+        Map<Integer, TrialDisk> disks = new ConcurrentHashMap<>();
+        ClusterPlan plan = ClusterPlan.of(2, 0, "--appendonly", "yes")
+                .in(port -> Surroundings.MACHINE.with(disks.computeIfAbsent(port, _ -> new TrialDisk())));
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(plan)) {
+            EmbeddedNode source = cluster.node(0);
+            TrialDisk disk = disks.get(source.port());
+            Path nodesFile = cluster.directory().resolve(Integer.toString(source.port())).resolve("nodes.conf");
+            try (Connection client = Connection.to(source.port())) {
+                client.ask("SET", "{06S}1", "value");
+                assertThat(client.ask("WAITAOF", "1", "0", "0").items().getFirst().text()).isEqualTo("1");
+                assertThat(client.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", cluster.node(1).id().hex()).text())
+                        .isEqualTo("OK");
+            }
+            atOnce().pollInterval(Duration.ofNanos(50_000)).until(() -> showsEndOfMove(Files.readString(nodesFile)));
+            disk.cut();
+            source.stop();
+            // the files keep their new names, and lose all data that no fsync has made durable
+            disk.losePower(new RandomGenerator() {
+                @Override
+                public long nextLong() {
+                    return 0;
+                }
+
+                @Override
+                public int nextInt(int names) {
+                    return names - 1;
+                }
+            });
+            disk.turnOn();
+            source.start();
+
+            assertThat(source.view().importing()).isEmpty();
+            try (Connection client = Connection.to(source.port())) {
+                await().atMost(TIMEOUT).until(() -> client.ask("DBSIZE").text().equals("0"));
+            }
+            await().atMost(TIMEOUT).until(() -> !Files.exists(nodesFile.resolveSibling("nodes.conf.lost")));
+        }
+    }
+
+    /** Whether a nodes file has no open grant, and gives the slot to the other node. */
+    private static boolean showsEndOfMove(String nodesFile) {
+        return !nodesFile.contains("handovers") && nodesFile.lines().noneMatch(line -> line.contains("myself") && line.contains(" 0-"));
     }
 
     private static boolean serves(Connection node) {

@@ -90,6 +90,7 @@ final class ClusterStory {
         if (problems.isEmpty()) {
             features.forEach(feature -> ask(feature, Feature::check));
             note(cluster.compareReplicas());
+            note(cluster.findOpenSlots());
         }
         note(cluster.loggedFault());
     }

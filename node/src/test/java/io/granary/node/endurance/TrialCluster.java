@@ -483,6 +483,16 @@ final class TrialCluster implements AutoCloseable {
         return views.toString();
     }
 
+    /**
+     * No slot is migrating or importing, because the steps move only whole slots. Returns what is wrong. A node opens a slot on purpose if
+     * it finds the keys of another node in an old snapshot, and the last release also does so after a kill.
+     */
+    String findOpenSlots() {
+        boolean open = course != Course.WITHOUT_FILES && course != Course.WITH_LAST_RELEASE
+                && runningViews().anyMatch(view -> !view.importing().isEmpty() || !view.migrating().isEmpty());
+        return open ? "a node has an open slot" + views() : null;
+    }
+
     /** Each replica has the data of its primary. Returns what is wrong. */
     String compareReplicas() {
         List<Integer> ports = ports();
