@@ -102,7 +102,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
             loadedSlots = null;
             return;
         }
-        UnfinishedDeletions unfinished = new UnfinishedDeletions(disk, settings.nodesFile(), log);
+        UnfinishedDeletions unfinished = new UnfinishedDeletions(disk, settings.nodesFile(), configuration.flag("appendonly")::value, log);
         lostSlots = new LostSlots(
                 keyspace, this::view, units, changes, configuration.flag("lazyfree-lazy-server-del"),
                 unfinished, this::replicationOffset, durable, log);

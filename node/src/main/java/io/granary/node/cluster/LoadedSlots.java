@@ -25,7 +25,7 @@ final class LoadedSlots {
     private final SlotSet lost;
     private final NodeLog log;
 
-    /** @param lost the slots of other nodes whose keys are deleted afterwards */
+    /** @param lost the slots whose keys are deleted afterwards */
     LoadedSlots(Keyspace keyspace, ClusterServices cluster, SlotSet lost, NodeLog log) {
         this.keyspace = keyspace;
         this.cluster = cluster;
@@ -43,14 +43,14 @@ final class LoadedSlots {
         List<CompletableFuture<Output.Answer>> answers = new ArrayList<>();
         for (int slot = 0; slot < Slot.COUNT && !view.myself().is(NodeFlag.REPLICA); slot++) {
             if (keyspace.sizeOfSlot(slot) == 0 || view.isMine(slot) || view.importingFrom(slot) != null || changesHands(view, slot)
-                    || keyspace.hidden().contains(slot)) {
+                    || keyspace.hidden().contains(slot) || lost.contains(slot)) {
                 continue;
             }
             NodeView owner = view.owner(slot);
             if (owner == null) {
                 log.notice("I have keys for unassigned slot " + slot + ". Taking responsibility for it.");
                 unassigned.add(slot);
-            } else if (!lost.contains(slot)) {
+            } else {
                 log.notice("I have keys for slot " + slot + ", but the slot is assigned to another node. "
                         + "Setting it to importing state.");
                 answers.add(cluster.order(new OperatorRequest.SetSlotImporting(slot, owner.id().toString())));

@@ -115,9 +115,8 @@ public final class LostSlots implements AutoCloseable {
     }
 
     /**
-     * Goes on with what the last process has not completed. Called once, when the data is loaded and each slot of it has an owner. Waits
-     * until the cluster has confirmed that this node still is a primary: if a replica has replaced it, the deletions would be changes that
-     * no other node has.
+     * Goes on with what the last process has not completed. Called once, when the data is loaded. Waits until the cluster has confirmed
+     * that this node still is a primary: if a replica has replaced it, the deletions would be changes that no other node has.
      */
     void resume() {
         if (!former().isEmpty()) {

@@ -150,7 +150,7 @@ final class NodesFileStore {
         byte[] content = save.text().getBytes(StandardCharsets.UTF_8);
         try {
             if (synced) {
-                unfinished.save();
+                unfinished.saveBeforeNodesFile();
                 file.replace(content);
             } else {
                 file.write(content);

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 
 /**
  * The slots that this node has lost and whose keys it is still deleting, in a file beside {@code cluster-config-file}. If the process ends
@@ -19,6 +20,7 @@ final class UnfinishedDeletions {
 
     private final Disk disk;
     private final Path file;
+    private final BooleanSupplier appends;
     private final NodeLog log;
     private final SlotSet former;
     /** Held while the file is written. The bus thread never takes it. */
@@ -29,7 +31,9 @@ final class UnfinishedDeletions {
     /** Whether the last write has failed. Guarded by {@link #writing}. */
     private boolean failing;
 
-    UnfinishedDeletions(Disk disk, Path nodesFile, NodeLog log) {
+    /** @param appends whether the node has an append-only file */
+    UnfinishedDeletions(Disk disk, Path nodesFile, BooleanSupplier appends, NodeLog log) {
+        this.appends = appends;
         this.disk = disk;
         this.log = log;
         file = nodesFile.resolveSibling(nodesFile.getFileName() + ".lost").toAbsolutePath();
@@ -67,6 +71,13 @@ final class UnfinishedDeletions {
     synchronized void remove(SlotSet done) {
         slots = slots.minus(done);
         changed = true;
+    }
+
+    /** As {@link #save}, with an append-only file. Otherwise the keys in this node's snapshot may be the only copy on any disk. */
+    void saveBeforeNodesFile() {
+        if (appends.getAsBoolean()) {
+            save();
+        }
     }
 
     /** As {@link #save}, if there is a file. Most deletions end at once and need none. */

@@ -150,7 +150,7 @@ final class LostSlotsTest {
     private LostSlots lostSlots(ClusterView view, UnitLog units) {
         return new LostSlots(
                 keyspace, () -> view, units, new OwnChanges(condition), Configuration.of().flag("lazyfree-lazy-server-del"),
-                new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), NodeLog.silent()), () -> 0, _ -> true,
+                new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), () -> true, NodeLog.silent()), () -> 0, _ -> true,
                 NodeLog.silent());
     }
 

@@ -7,6 +7,7 @@ import io.granary.gossip.Output;
 import io.granary.node.log.NodeLog;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
+import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -35,12 +36,15 @@ class NodesFileStoreTest {
     private final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
     private final Semaphore writes = new Semaphore(1000);
     private volatile boolean full;
+    private volatile boolean appends;
+    private UnfinishedDeletions unfinished;
     private NodesFileStore store;
 
     @BeforeEach
     void open() {
+        unfinished = new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), () -> appends, NodeLog.silent());
         store = new NodesFileStore(watched(new FileDisk()), folder.resolve("nodes.conf"), List.of(folder.resolve("dump.rdb")),
-                new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), NodeLog.silent()), NodeLog.silent());
+                unfinished, NodeLog.silent());
     }
 
     @AfterEach
@@ -115,6 +119,18 @@ class NodesFileStoreTest {
         assertThat(next()).isEqualTo(new Ended(1, null));
         assertThat(Files.readString(folder.resolve("nodes.conf"))).isEqualTo("generation 1");
         assertThat(deeds).containsExactly("write");
+    }
+
+    @Test
+    void lostSlotsAreNotedFirstOnlyWithAnAppendOnlyFile() throws InterruptedException {
+        unfinished.add(SlotSet.of(5));
+        save(1, true);
+        assertThat(ended.take()).isEqualTo(new Ended(1, null));
+        assertThat(folder.resolve("nodes.conf.lost")).doesNotExist();
+        appends = true;
+        save(2, true);
+        assertThat(ended.take()).isEqualTo(new Ended(2, null));
+        assertThat(folder.resolve("nodes.conf.lost")).exists();
     }
 
     @Test

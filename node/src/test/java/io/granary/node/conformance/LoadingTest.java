@@ -12,9 +12,11 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.simulation.Simulated;
+import io.granary.slots.SlotSet;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -181,6 +183,24 @@ class LoadingTest {
             await().until(() -> client.ask("GET", "foo").text().equals("bar"));
             assertThat(node.log()).contains("I have keys for unassigned slot 12182. Taking responsibility for it.");
             assertThat(client.ask("CLUSTER", "SLOTS").toString()).contains("12182");
+        }
+    }
+
+    /** Such keys may be the rest of a move that has failed, while their source still has all of them. */
+    @Test
+    void aNodeClaimsNoSlotWhoseKeysItWasDeleting() throws IOException {
+        try (TestNode standalone = TestNode.start("--dir", folder.toString()); Connection client = standalone.connect()) {
+            client.ask("MSET", "foo", "lost", "bar", "kept");
+            client.ask("SAVE");
+        }
+        ByteBuffer lost = ByteBuffer.allocate(SlotSet.BYTES);
+        SlotSet.of(12182).write(lost, 0);
+        Files.write(folder.resolve("nodes.conf.lost"), lost.array());
+        try (TestNode node = TestNode.start("--dir", folder.toString(), "--cluster-enabled", "yes",
+                        "--cluster-require-full-coverage", "no");
+                Connection client = node.connect()) {
+            await().until(() -> client.ask("GET", "bar").text().equals("kept"));
+            assertThat(client.ask("GET", "foo").text()).startsWith("CLUSTERDOWN");
         }
     }
 }
