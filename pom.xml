@@ -421,6 +421,8 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
+            <!-- The names of local variables would make the jars, the AOT cache and so the image larger. -->
+            <debuglevel>lines,source</debuglevel>
             <!-- All warnings but three: no processor is run whose claims could be checked; class files of dependencies
                  name annotations that are not shipped; and native memory is this server's business (every JVM that
                  runs it is told so, see granary.jvm). -->
