@@ -241,7 +241,9 @@ final class AofLoader implements StreamFollower, LoadProgress {
     /** Removes the incomplete command at the end of a file. */
     private void cut(Part part, IncrementReader torn, boolean last) throws IOException, StartFailure {
         long removed = size(part) - torn.position();
-        if (!last) {
+        // Release 0.1 did not sync a file without changes. If changes are missing after all, the offset of the next file shows it.
+        boolean withoutChanges = historyId != null && size(part) < IncrementWriter.BEGINNING_BYTES_MAX;
+        if (!last && !withoutChanges) {
             throw new StartFailure("Fatal error: the truncated file is not the last file: " + part.name() + " ends with "
                     + torn.torn() + " at offset " + torn.position(), EXIT);
         }

@@ -24,12 +24,14 @@ final class IncrementFile {
     private volatile long syncedOffset;
     private volatile long bytes;
     private volatile @Nullable IOException broken;
+    private long syncedBytes;
     private boolean closed;
 
     private IncrementFile(Disk.OpenFile file, long bytes) {
         this.file = file;
         writer = new IncrementWriter(file, bytes);
         this.bytes = bytes;
+        syncedBytes = bytes;
     }
 
     /** Creates an empty file. If an earlier process has left a file with this name, it is in no manifest and is replaced. */
@@ -120,7 +122,9 @@ final class IncrementFile {
             throw broken;
         }
         long written = writtenOffset;
-        if (closed || written == syncedOffset) {
+        // the first lines of a file do not change the offset
+        long length = bytes;
+        if (closed || written == syncedOffset && length == syncedBytes) {
             return;
         }
         try {
@@ -130,6 +134,7 @@ final class IncrementFile {
             throw failure;
         }
         syncedOffset = written;
+        syncedBytes = length;
     }
 
     /** Closes the file. A power failure may lose the bytes after the last fsync. */

@@ -12,10 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/**
- * A replica loses its power just after a rewrite, and with it the SELECT at the beginning of its new incremental file. The stream of its
- * primary does not repeat this SELECT, so the base file has to tell the database.
- */
+/** A node loses its power just after a rewrite, and with it the first lines of its new incremental file. */
 class TornIncrementTest {
 
     private static final int FIRST_LINE_BYTES = 77;
@@ -31,6 +28,35 @@ class TornIncrementTest {
         requireDatabase("no", FIRST_LINE_BYTES + 1);
     }
 
+    /** The second file is that of a further rewrite, which has not ended. */
+    @Simulated
+    void filesWithoutChangesMayBothBeTorn() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--appendonly", "yes")) {
+            EmbeddedNode node = cluster.node(0);
+            try (Connection client = Connection.to(node.port())) {
+                assertThat(client.ask("SET", "key", "value").text()).isEqualTo("OK");
+            }
+            rewrite(node);
+            node.stop();
+            Path files = cluster.directory().resolve(node.port() + "/appendonlydir");
+            Files.writeString(files.resolve("appendonly.aof.manifest"), """
+                    file appendonly.aof.2.base.rdb seq 2 type b
+                    file appendonly.aof.2.incr.aof seq 2 type i
+                    file appendonly.aof.3.incr.aof seq 3 type i
+                    """);
+            Files.writeString(files.resolve("appendonly.aof.2.incr.aof"), "#HISTO");
+            Files.writeString(files.resolve("appendonly.aof.3.incr.aof"), "#HIS");
+
+            node.start();
+            cluster.awaitOk();
+
+            try (Connection client = Connection.to(node.port())) {
+                assertThat(client.ask("GET", "key").text()).isEqualTo("value");
+            }
+        }
+    }
+
+    /** The stream of a primary does not repeat the SELECT that its replica has lost. So the base file has to tell the database. */
     private static void requireDatabase(String preamble, int bytesLeft) throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 1, "--appendonly", "yes", "--cluster-databases", "8",
                 "--aof-use-rdb-preamble", preamble); Connection client = Connection.to(cluster.node(0).port())) {

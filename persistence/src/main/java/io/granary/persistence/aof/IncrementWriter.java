@@ -18,6 +18,9 @@ import java.util.zip.CRC32C;
  */
 public final class IncrementWriter {
 
+    /** What {@link #begin} writes is shorter. */
+    public static final int BEGINNING_BYTES_MAX = Annotation.HISTORY_BYTES + Annotation.LOG_BYTES + 40;
+
     /** A batch up to this length is written with a single call, so that it is rarely incomplete when the process ends. */
     private static final int GATHERED_BYTES_MAX = 256 * 1024;
     /** A longer part of the log becomes several batches, because a reader needs memory for a whole batch. */
