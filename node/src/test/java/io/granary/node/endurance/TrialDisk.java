@@ -127,6 +127,7 @@ public final class TrialDisk implements Disk {
             }
         }
         forget(namings.subList(0, kept));
+        namings.clear();
     }
 
     private static void forget(List<Naming> made) throws IOException {

@@ -29,6 +29,8 @@ public final class ClusterClient implements AutoCloseable {
     /** The beginnings of errors that drivers and applications answer with another attempt. */
     private static final List<String> NOT_DONE = List.of(
             "CLUSTERDOWN", "TRYAGAIN", "LOADING", "MASTERDOWN", "NOREPLICAS", "READONLY", "MISCONF");
+    /** Stands before such an error if EXEC itself gets it. */
+    private static final String REFUSED_EXEC = "EXECABORT Transaction discarded because of: ";
 
     /** The beginning of the error for a request that has run, but whose changes may be lost. */
     private static final String UNCONFIRMED = "UNCONFIRMED";
@@ -193,7 +195,7 @@ public final class ClusterClient implements AutoCloseable {
 
     /** The first error that says that a request has not run; null if there is none. */
     static String refusal(List<Frame> replies) {
-        return replies.stream().filter(Frame::isError).map(Frame::text)
+        return replies.stream().filter(Frame::isError).map(Frame::text).map(text -> text.replace(REFUSED_EXEC, ""))
                 .filter(text -> text.startsWith("MOVED ") || NOT_DONE.stream().anyMatch(text::startsWith)).findFirst().orElse(null);
     }
 
