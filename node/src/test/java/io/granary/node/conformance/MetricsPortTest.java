@@ -28,6 +28,7 @@ class MetricsPortTest {
     /** Twice the number of connections that the port accepts at the same time. */
     private static final int MANY_CONNECTIONS = 64;
     private static final String HEALTH = "GET /healthz HTTP/1.1\r\n\r\n";
+    private static final String READY = "GET /readyz HTTP/1.1\r\n\r\n";
 
     @RegisterExtension
     private static final SharedServer<TestNode> NODE = SharedServer.node();
@@ -173,8 +174,8 @@ class MetricsPortTest {
         }
     }
 
-    /** The second seed never answers, so the new node does not choose its primary. */
-    @Test
+    /** The second seed never answers, so the new node waits for some seconds before it chooses its primary. */
+    @Simulated
     void aMemberThatIsNoCopyOfItsShardYetIsNotReady() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1);
                 TestNode node = TestNode.start("--cluster-enabled", "yes", "--machine-name", "one", "--cluster-init-primaries", "1",
@@ -182,7 +183,7 @@ class MetricsPortTest {
                         "--cluster-seed-nodes", "127.0.0.1:" + cluster.node(0).port() + ",127.0.0.1:" + NodePorts.next());
                 Connection client = node.connect()) {
             int port = Scrape.open(client);
-            await().untilAsserted(() -> assertThat(Scrape.get(port, "/readyz").body()).isEqualTo("choosing its role in the cluster\n"));
+            await().untilAsserted(() -> assertThat(raw(port, READY)).endsWith("\r\n\r\nchoosing its role in the cluster\n"));
         }
     }
 

@@ -35,7 +35,8 @@ class EmbeddedLoggingTest {
         List<String> command = new ArrayList<>(List.of(
                 ProcessHandle.current().info().command().orElseThrow(), "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
                 "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow",
-                "-cp", classPath, EmbeddedProgram.class.getName()));
+                // Netty would warn on a machine without a network card
+                "-Dio.netty.machineId=02:00:00:00:00:01", "-cp", classPath, EmbeddedProgram.class.getName()));
         Process program = new ProcessBuilder(command).redirectErrorStream(true).start();
 
         assertThat(new String(program.getInputStream().readAllBytes(), StandardCharsets.UTF_8)).isEqualTo("+PONG\r\n");
