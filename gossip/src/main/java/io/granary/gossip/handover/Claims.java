@@ -79,11 +79,12 @@ final class Claims {
         }
     }
 
-    private void open(OpenHandOver taken, boolean back, boolean restored) {
+    private OpenClaim open(OpenHandOver taken, boolean back, boolean restored) {
         OpenClaim begun = new OpenClaim(
                 state, messages, unresolved, known, taken, otherSide(taken.other()), back, restored);
         open = begun;
         begun.begin();
+        return begun;
     }
 
     /** The node with that ID, or a placeholder if it was forgotten. */
@@ -292,7 +293,10 @@ final class Claims {
     private void goOn() {
         HandOverRecovery.Claim next = recovery.next();
         if (next != null) {
-            open(next.open(), false, next.restored());
+            OpenClaim begun = open(next.open(), false, next.restored());
+            if (next.doubtful()) {
+                begun.doubt();
+            }
             return;
         }
         OpenHandOver grant = grants.open();

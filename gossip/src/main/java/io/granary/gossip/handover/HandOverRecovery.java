@@ -4,6 +4,7 @@ import io.granary.gossip.SlotGrant;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver.Stage;
 import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
 import io.granary.slots.SlotSet;
 import java.util.ArrayDeque;
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * <p>CLAIMS. A node that is elected in the target's place with the slots continues the claim in its own epoch, and writes
  * when it is sure in the same way. It does not continue the claim if it has started with less data than it had, or led the
  * shard before and has not been in sync since, or if its predecessor has not told it of the claim. Then it leaves the slots
- * to the source, which has their data and takes them back. What the predecessor may have written to them is lost.
+ * to the source, which has their data and takes them back. What the predecessor may have written to them is lost. But if this
+ * process has not heard the source yet, the grant may be over, and the source may have deleted the keys. So it waits for the source.
  */
 final class HandOverRecovery {
 
@@ -37,8 +39,9 @@ final class HandOverRecovery {
      * A claim to continue.
      *
      * @param restored whether it is from before a restart
+     * @param doubtful whether this node may lack the data, and continues only if the source has ended its grant
      */
-    record Claim(OpenHandOver open, boolean restored) {}
+    record Claim(OpenHandOver open, boolean restored, boolean doubtful) {}
 
     HandOverRecovery(ClusterState state, RemoteGrants known, Grants grants) {
         this.state = state;
@@ -48,7 +51,7 @@ final class HandOverRecovery {
 
     /** A claim from before a restart; there may be several. */
     void restore(OpenHandOver claim) {
-        claims.add(new Claim(claim, true));
+        claims.add(new Claim(claim, true, false));
     }
 
     List<OpenHandOver> stored() {
@@ -99,9 +102,13 @@ final class HandOverRecovery {
     private void inheritClaim(SlotGrant grant) {
         boolean claimed = state.handOver.claimedByPrimary.isEmpty() || state.handOver.claimedByPrimary.containsAll(grant.slots());
         boolean complete = !state.data.outOfStep && (!state.data.startedWithLess || state.data.replication.linked() && claimed);
+        OpenHandOver claim = new OpenHandOver(Stage.CLAIM, grant.job(), grant.slots(), grant.holder(), state.myself.configEpoch);
+        Node source = state.node(grant.holder());
         if (complete) {
-            claims.add(new Claim(
-                    new OpenHandOver(Stage.CLAIM, grant.job(), grant.slots(), grant.holder(), state.myself.configEpoch), false));
+            claims.add(new Claim(claim, false, false));
+        } else if (source != null && !known.hasHeard(source)) {
+            state.notice("Slots " + grant.slots() + " wait until " + grant.holder() + " tells whether it still has their data");
+            claims.add(new Claim(claim, true, true));
         } else {
             state.notice("Slots " + grant.slots() + " are left to " + grant.holder() + ", which has their data");
             state.release(grant.slots());

@@ -51,6 +51,7 @@ final class OpenClaim {
     private Stage stage = Stage.STORING;
     private long generation;
     private @Nullable QuorumConfirmation confirmation;
+    private boolean doubtful;
     private boolean declined;
     private boolean failed;
 
@@ -123,7 +124,12 @@ final class OpenClaim {
      */
     boolean isUnwanted() {
         boolean sourceMayAsk = state.node(rival.id) == rival && rival.isPrimary() && !known.hasHeard(rival);
-        return !back && restored && state.data.hollow && (sourceMayAsk || known.isOpen(job));
+        return !back && restored && (state.data.hollow || doubtful) && (sourceMayAsk || known.isOpen(job));
+    }
+
+    /** This node may lack the data of the slots, although it has more than its predecessor. */
+    void doubt() {
+        doubtful = true;
     }
 
     /** Gives the claim up: the source has the data, and takes the slots back. */

@@ -179,6 +179,48 @@ final class HandOverRecoveryTest {
         isEverywhere(target);
     }
 
+    /** The replica of the target starts again with the grant in its nodes file, and is elected while the source is down. */
+    private void electWithoutTheSource() {
+        source.stop();
+        target.stop();
+        hood.heal();
+        restartWithLess(targetsReplica);
+        replicate(targetsReplica, Long.MAX_VALUE);
+        target.start();
+        target.give(new Input.Replicated(new ReplicationStatus(50, 0, true, true)));
+        target.give(new Input.StartedBehind());
+        awaitElection(targetsReplica, Long.MAX_VALUE);
+        assertEquals(List.of(), targetsReplica.dropped, targetsReplica.log::toString);
+        source.start();
+        hood.pass(3000);
+    }
+
+    @Test
+    void aSuccessorOfTheTargetKeepsTheSlotsIfTheSourceHasEndedItsGrantUnheard() {
+        sourcesReplica.stop();
+        assertEquals("OK", claim(target, source));
+        hood.pass(1000);
+        targetsReplica.stop();
+        assertEquals("OK", source.ask(new OperatorRequest.EndGrant(JOB)));
+        electWithoutTheSource();
+        assertEquals(HandOvers.NONE, targetsReplica.view.handOvers());
+        assertTrue(targetsReplica.view.isMine(15));
+        isEverywhere(targetsReplica);
+    }
+
+    @Test
+    void aSuccessorOfTheTargetLeavesTheSlotsToASourceThatComesBackWithItsGrant() {
+        sourcesReplica.stop();
+        hood.pass(2000);
+        claimBeforeTheTargetDies();
+        targetsReplica.stop();
+        electWithoutTheSource();
+        assertTrue(claim(targetsReplica, source).startsWith(HandOvers.NO_CLAIM), targetsReplica.log::toString);
+        source.ask(new OperatorRequest.RevokeGrant(JOB));
+        hood.pass(3000);
+        isEverywhere(source);
+    }
+
     @Test
     void aSuccessorOfTheTargetThatHasNotTheDataLeavesTheSlotsToTheSource() {
         claimBeforeTheTargetDies();
