@@ -245,7 +245,8 @@ final class Story {
     private void shutDown() throws StartFailure, IOException {
         boolean on = promises.enabled();
         if (node.shutDown(() -> diskFailed = true)) {
-            startAgain(true, on);
+            // as redis-server, the node ends with a warning if its last fsync fails
+            startAgain(true, on && !node.lastWords().contains("Fail to fsync the AOF file"));
         }
     }
 
