@@ -244,9 +244,11 @@ final class Story {
 
     private void shutDown() throws StartFailure, IOException {
         boolean on = promises.enabled();
+        TrialDisk disk = node.disk();
+        int failedSyncs = disk.failedSyncs();
         if (node.shutDown(() -> diskFailed = true)) {
             // as redis-server, the node ends with a warning if its last fsync fails
-            startAgain(true, on && !node.lastWords().contains("Fail to fsync the AOF file"));
+            startAgain(true, on && disk.failedSyncs() == failedSyncs);
         }
     }
 

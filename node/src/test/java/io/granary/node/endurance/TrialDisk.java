@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.random.RandomGenerator;
@@ -38,6 +39,7 @@ public final class TrialDisk implements Disk {
     private volatile boolean full;
     private volatile int syncMs;
     private volatile boolean failsNextSync;
+    private final AtomicInteger failedSyncs = new AtomicInteger();
 
     /** The length up to which a file is durable, for files that were written. Guarded by this, as the next field. */
     private final Map<Path, Long> durable = new TreeMap<>();
@@ -83,6 +85,10 @@ public final class TrialDisk implements Disk {
     /** The next sync of an open file fails, and what it should have made durable may be lost. */
     void failNextSync() {
         failsNextSync = true;
+    }
+
+    int failedSyncs() {
+        return failedSyncs.get();
     }
 
     /** Another process begins, on a disk without faults. */
@@ -262,6 +268,7 @@ public final class TrialDisk implements Disk {
             change(() -> {
                 if (failsNextSync) {
                     failsNextSync = false;
+                    failedSyncs.incrementAndGet();
                     throw new IOException("Input/output error");
                 }
                 synced(path, now);
