@@ -95,7 +95,7 @@ public final class GossipDriver {
      * @param data files of which at least one exists if the node has ever had keys
      * @param source the local address for connections to other nodes
      * @param network the connections to other nodes
-     * @param dropKeys gets the slots whose keys are to be deleted; may take long
+     * @param dropKeys gets the slots whose keys are to be deleted; must return quickly
      * @param unfinished gets these slots before the nodes file is saved
      * @param broken called once if the machine contradicts itself, which is a bug of Granary: the node has to stop
      */
@@ -128,7 +128,8 @@ public final class GossipDriver {
         this.complaints = new Complaints("Dropped %d more messages of the cluster bus that made no sense", log, clock);
         this.links = new LinkEvents(this, pubsub, clock, complaints, log);
         this.bus = new ClusterBus(links, source, network, tls, protection, complaints, log);
-        this.shown = new PublishedView(dropKeys, this::later, clock);
+        // a source that restarts with its grant may take the slots back, so it keeps their keys until the end of the grant is on disk
+        this.shown = new PublishedView(slots -> store.afterSaves(() -> dropKeys.accept(slots)), this::later, clock);
         pubsub.relay(new BusMessages(bus, complaints, () -> machine, this::view));
     }
 

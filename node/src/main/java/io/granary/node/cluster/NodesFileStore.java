@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
@@ -140,6 +141,15 @@ final class NodesFileStore {
         Waiting next = new Waiting(save, outcome);
         if (waiting.getAndUpdate(next::replacing) == null) {
             writer.execute(this::write);
+        }
+    }
+
+    /** Runs a short task when the saves that were requested so far have ended. It does not run after {@link #close}. */
+    void afterSaves(Runnable task) {
+        try {
+            writer.execute(task);
+        } catch (RejectedExecutionException _) {
+            // the node is stopping
         }
     }
 

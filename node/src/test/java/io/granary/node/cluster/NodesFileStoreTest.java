@@ -122,6 +122,15 @@ class NodesFileStoreTest {
     }
 
     @Test
+    void aTaskWaitsForTheSaveBeforeIt() throws InterruptedException {
+        writes.drainPermits();
+        save(1, true);
+        store.afterSaves(() -> ended.add(new Ended(0, null)));
+        writes.release(1000);
+        assertThat(List.of(ended.take(), ended.take())).containsExactly(new Ended(1, null), new Ended(0, null));
+    }
+
+    @Test
     void lostSlotsAreNotedFirstOnlyWithAnAppendOnlyFile() throws InterruptedException {
         unfinished.add(SlotSet.of(5));
         save(1, true);
