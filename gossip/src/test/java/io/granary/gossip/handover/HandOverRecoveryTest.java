@@ -179,10 +179,7 @@ final class HandOverRecoveryTest {
         isEverywhere(target);
     }
 
-    /** The replica of the target starts again with the grant in its nodes file, and is elected while the source is down. */
-    private void electWithoutTheSource() {
-        source.stop();
-        target.stop();
+    private void restartTargetsShardAndElectItsReplica() {
         hood.heal();
         restartWithLess(targetsReplica);
         replicate(targetsReplica, Long.MAX_VALUE);
@@ -190,6 +187,13 @@ final class HandOverRecoveryTest {
         target.give(new Input.Replicated(new ReplicationStatus(50, 0, true, true)));
         target.give(new Input.StartedBehind());
         awaitElection(targetsReplica, Long.MAX_VALUE);
+    }
+
+    /** The replica of the target starts again with the grant in its nodes file, and is elected while the source is down. */
+    private void electWithoutTheSource() {
+        source.stop();
+        target.stop();
+        restartTargetsShardAndElectItsReplica();
         assertEquals(List.of(), targetsReplica.dropped, targetsReplica.log::toString);
         source.start();
         hood.pass(3000);
@@ -225,13 +229,7 @@ final class HandOverRecoveryTest {
     void aSuccessorOfTheTargetThatHasNotTheDataLeavesTheSlotsToTheSource() {
         claimBeforeTheTargetDies();
         targetsReplica.stop();
-        hood.heal();
-        restartWithLess(targetsReplica);
-        replicate(targetsReplica, Long.MAX_VALUE);
-        target.start();
-        target.give(new Input.Replicated(new ReplicationStatus(50, 0, true, true)));
-        target.give(new Input.StartedBehind());
-        awaitElection(targetsReplica, Long.MAX_VALUE);
+        restartTargetsShardAndElectItsReplica();
         assertTrue(targetsReplica.logged("Slots 10-19 are left to " + source.id()), targetsReplica.log::toString);
         assertFalse(targetsReplica.view.isMine(15));
         assertTrue(claim(targetsReplica, source).startsWith(HandOvers.NO_CLAIM));

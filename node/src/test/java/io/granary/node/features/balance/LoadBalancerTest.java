@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 /** A cluster gives the slots of a busy primary to the others, but not while a node is down. */
 class LoadBalancerTest {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
     private static final int KEYS = 40;
 
     /** Keeps the owners of some slots of the first node busy until it is closed. */
@@ -124,14 +124,14 @@ class LoadBalancerTest {
         try (EmbeddedCluster cluster = start(3); Load _ = new Load(cluster)) {
             int before = owned(cluster, 0).size();
             cluster.node(5).stop();
-            await().atMost(PATIENCE).until(() -> cluster.nodes().stream().limit(3).allMatch(node -> node.view().nodes().stream()
+            await().atMost(LONG_TIMEOUT).until(() -> cluster.nodes().stream().limit(3).allMatch(node -> node.view().nodes().stream()
                     .anyMatch(each -> each.is(NodeFlag.FAIL) || each.is(NodeFlag.PFAIL))));
             set(cluster, "2000");
             // in this time a cluster without a failure moves slots
             await().during(Duration.ofSeconds(8)).pollInterval(Duration.ofSeconds(1)).until(() -> exports(cluster) == 0);
 
             cluster.node(5).start();
-            await().atMost(PATIENCE).until(() -> owned(cluster, 0).size() < before);
+            await().atMost(LONG_TIMEOUT).until(() -> owned(cluster, 0).size() < before);
 
             assertThat(before - owned(cluster, 0).size()).isLessThanOrEqualTo(2000);
             set(cluster, "0");
@@ -151,7 +151,7 @@ class LoadBalancerTest {
                     null, PeerNetwork.DIRECT, new NodeTls(configuration, Clock.SYSTEM, NodeLog.silent()), configuration);
             LoadBalancer balancer = new LoadBalancer(cluster.node(0)::view, withBug, Clock.SYSTEM, NodeLog.silent(), faults, configuration);
 
-            await().atMost(PATIENCE).until(() -> {
+            await().atMost(LONG_TIMEOUT).until(() -> {
                 balancer.tick();
                 return faults.count() >= 2;
             });
@@ -165,19 +165,19 @@ class LoadBalancerTest {
         try (EmbeddedCluster cluster = start(2); Load _ = new Load(cluster)) {
             int before = owned(cluster, 0).size();
             set(cluster, "5");
-            await().atMost(PATIENCE).until(() -> owned(cluster, 0).size() == before - 5);
+            await().atMost(LONG_TIMEOUT).until(() -> owned(cluster, 0).size() == before - 5);
             for (int i = 2; i < 4; i++) {
                 EmbeddedNode successor = cluster.node(i);
-                await().atMost(PATIENCE).until(successor::isInSync);
+                await().atMost(LONG_TIMEOUT).until(successor::isInSync);
                 try (Connection client = Connection.to(successor.port())) {
                     assertThat(client.ask("CLUSTER", "FAILOVER").text()).isEqualTo("OK");
                 }
-                await().atMost(PATIENCE).until(() -> successor.view().myself().isPrimary());
+                await().atMost(LONG_TIMEOUT).until(() -> successor.view().myself().isPrimary());
             }
             Set<Integer> sizes = Set.of(owned(cluster, 2).size(), owned(cluster, 3).size());
             assertThat(sizes).contains(before - 5);
 
-            await().during(Duration.ofSeconds(8)).atMost(PATIENCE)
+            await().during(Duration.ofSeconds(8)).atMost(LONG_TIMEOUT)
                     .until(() -> sizes.equals(Set.of(owned(cluster, 2).size(), owned(cluster, 3).size())));
         }
     }
@@ -203,9 +203,9 @@ class LoadBalancerTest {
                 // the load counts from the tenth measurement on
                 await().pollDelay(Duration.ofSeconds(3)).until(() -> exports(cluster) == 0);
                 assertThat(client.ask("CLUSTER", "FAILOVER").text()).isEqualTo("OK");
-                await().atMost(PATIENCE).until(() -> replica.view().myself().isPrimary());
+                await().atMost(LONG_TIMEOUT).until(() -> replica.view().myself().isPrimary());
             }
-            await().during(Duration.ofSeconds(3)).atMost(PATIENCE).until(() -> owned(cluster, cluster.nodes().indexOf(replica)).equals(slots));
+            await().during(Duration.ofSeconds(3)).atMost(LONG_TIMEOUT).until(() -> owned(cluster, cluster.nodes().indexOf(replica)).equals(slots));
         }
     }
 }
