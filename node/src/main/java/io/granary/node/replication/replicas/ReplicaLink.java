@@ -179,6 +179,13 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         return terms.identity();
     }
 
+    /** Whether both replicas have told the same node ID. Only Granary tells it, and only in a cluster. */
+    boolean isOfSameNode(ReplicaLink other) {
+        WriteQuorum.Follower mine = identity();
+        WriteQuorum.Follower its = other.identity();
+        return mine != null && its != null && mine.node().equals(its.node());
+    }
+
     @Override
     public long lagSeconds() {
         return phase == Phase.ONLINE ? TimeUnit.NANOSECONDS.toSeconds(replicas.nanos() - heardNanos) : 0;

@@ -213,6 +213,18 @@ public final class Replicas {
         levels.recount();
         databases.recount();
         link.attach();
+        closeEarlierLinks(link);
+    }
+
+    /**
+     * A node has one link to its primary, so its earlier links are dead. They may still look open, for example after a loss of power. The
+     * write quorum would then wait for their acknowledgements until {@code repl-timeout}.
+     */
+    private void closeEarlierLinks(ReplicaLink link) {
+        Arrays.stream(links.all()).takeWhile(each -> each != link).filter(link::isOfSameNode).forEach(earlier -> {
+            log.notice("Disconnecting the earlier connection of replica " + earlier.name() + ": it has connected again");
+            earlier.close();
+        });
     }
 
     /** How long a replica that was too slow must wait for its next full sync. */

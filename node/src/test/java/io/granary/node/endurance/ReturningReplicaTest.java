@@ -1,0 +1,48 @@
+package io.granary.node.endurance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.conformance.Wire;
+import io.granary.node.embedded.ClusterPlan;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
+
+/** A replica that loses its power closes no connection. So its primary may still have the old link when the replica returns. */
+class ReturningReplicaTest {
+
+    private static final int SYNC_MS = 10_000;
+
+    /** Until the first acknowledgement after a snapshot, the primary sends nothing. So the replica's machine does not reset the link. */
+    @Simulated
+    void theWriteQuorumCountsOnlyTheLatestLinkOfAReplica() {
+        SimulatedMachines machines = new SimulatedMachines();
+        ClusterPlan plan = ClusterPlan.of(1, 1, "--cluster-write-quorum", "majority", "--logfile", "log");
+        try (EmbeddedCluster cluster = machines.start(plan, _ -> new TrialDisk()); Wire client = Wire.to(cluster.node(0).port())) {
+            EmbeddedNode replica = cluster.node(1);
+            machines.kill(replica, new TrialDisk(), false);
+            int restart = Simulation.lines().size();
+            machines.start(replica);
+            awaitLine(restart, "Starting BGSAVE for SYNC");
+            machines.cutOneWay(replica.port(), cluster.node(0).port());
+            await().until(replica::isInSync);
+
+            machines.kill(replica, new TrialDisk(), true);
+            machines.heal(replica.port(), cluster.node(0).port());
+            machines.start(replica);
+
+            await().untilAsserted(
+                    () -> assertThat(client.ask("INFO", "replication")).contains("connected_slaves:1", "write_quorum_replicas:1"));
+            assertThat(client.ask("SET", "key", "value")).isEqualTo("OK");
+        }
+    }
+
+    private static void awaitLine(int from, String text) {
+        int index = from;
+        do {
+            assertThat(Simulation.awaitLine(index, SYNC_MS)).as("a node logs '%s'", text).isTrue();
+        } while (!Simulation.lines().get(index++).text().contains(text));
+    }
+}
