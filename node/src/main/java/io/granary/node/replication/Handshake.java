@@ -28,6 +28,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Handshake {
 
+    /**
+     * After this silence of the primary, the replica sends a newline each second. A machine that has lost its power and has started again
+     * resets the connection only if it gets some bytes. A primary that lets its replica wait sends newlines itself, and must get none:
+     * redis-server begins its {@code repl-diskless-sync-delay} anew with each byte of a replica.
+     */
+    public static final long PROBE_AFTER_MS = 2500;
+
     private static final int ID_LENGTH = 40;
 
     /**

@@ -39,8 +39,6 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
     private static final long TICK_MS = 1000;
     private static final String TURNED_AWAY = "this node has turned away";
     private static final byte[] NEWLINE = {'\n'};
-    /** A primary that lets its replica wait sends a newline each second. */
-    private static final long PROBE_AFTER_MS = 2500;
 
     private enum Stage { DIALOGUE, ANNOUNCEMENT, TRANSFER, LOADING, STREAM, OVER }
 
@@ -171,11 +169,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         }
     }
 
-    /**
-     * Runs once a second. Sends a sign of life, and ends the link if the primary was silent for too long. A machine that has lost its power
-     * and has started again resets the connection only if it gets some bytes. So the handshake sends newlines too, but only to a silent
-     * primary: redis-server begins its {@code repl-diskless-sync-delay} anew with each byte of a replica.
-     */
+    /** Runs once a second. Sends a sign of life, and ends the link if the primary was silent for too long. */
     private void tick() {
         boolean waits = stage == Stage.LOADING || !channel().config().isAutoRead();
         if (!waits && silentMs() > timeoutMs.getAsLong()) {
@@ -187,7 +181,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
             });
         } else if (stage == Stage.STREAM) {
             Objects.requireNonNull(stream).acknowledge();
-        } else if (stage == Stage.DIALOGUE ? silentMs() > PROBE_AFTER_MS : stage != Stage.OVER) {
+        } else if (stage == Stage.DIALOGUE ? silentMs() > Handshake.PROBE_AFTER_MS : stage != Stage.OVER) {
             send(NEWLINE);
         }
     }

@@ -243,9 +243,10 @@ final class Intake implements AutoCloseable {
     private void acknowledge() {
         ByteConnection open = connection;
         Copy present = copy;
-        if (open != null && present != null && greeted) {
+        if (open != null && (greeted || open.silentMs() > Handshake.PROBE_AFTER_MS)) {
             try {
-                open.send(streams ? RequestEncoder.encode("REPLCONF", "ACK", Long.toString(acknowledged(present))) : NEWLINE);
+                open.send(streams && present != null
+                        ? RequestEncoder.encode("REPLCONF", "ACK", Long.toString(acknowledged(present))) : NEWLINE);
             } catch (IOException _) {
                 // the thread that reads from the connection learns of it as well
             }
