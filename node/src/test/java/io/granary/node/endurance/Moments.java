@@ -13,6 +13,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -27,6 +28,9 @@ import java.util.stream.IntStream;
 final class Moments {
 
     private static final Pattern NUMBERS = Pattern.compile("^\\d+:. |\\p{XDigit}{40}|\\d+");
+    private static final Pattern IN_FULL_SYNC =
+            Pattern.compile("Starting BGSAVE for SYNC|Full resync from master|REPLICA sync: (receiving|Flushing|Loading)");
+    private static final long POLL_MS = 200;
     private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
     /** A step takes one of so many moments that are the first of their kind. */
     private static final int NEW_MOMENTS_PER_STEP = 12;
@@ -68,6 +72,22 @@ final class Moments {
                     LockSupport.parkNanos(random.nextLong(DELAY_NANOS_MIN << random.nextInt(DOUBLINGS_OF_DELAY)));
                 }
                 return OptionalInt.of(random.nextInt(STEPS_PER_OTHER_PARTY) == 0 ? parties.getLast() : parties.getFirst());
+            }
+        }
+        return OptionalInt.empty();
+    }
+
+    /**
+     * Waits for a full sync, for the rest of the play if necessary. A full sync of so few keys is too short for {@link #awaitRare}. Returns
+     * the port of a node that is in the middle of it.
+     */
+    OptionalInt awaitFullSync(BooleanSupplier over) {
+        int next = lines.size();
+        while (!over.getAsBoolean()) {
+            Line line = Simulation.awaitLine(next, POLL_MS) ? lines.get(next++) : null;
+            if (line != null && isNode(line.host()) && IN_FULL_SYNC.matcher(line.text()).find()
+                    && ThreadLocalRandom.current().nextBoolean()) {
+                return OptionalInt.of(Integer.parseInt(line.host().name()));
             }
         }
         return OptionalInt.empty();

@@ -13,10 +13,10 @@ import java.util.random.RandomGenerator;
  * @param silence how the node falls silent, if the step is a silence
  * @param pauseMs how long after the beginning of this step the next one begins
  * @param slot {@link #ANY_SLOT}, or in a simulation one of the slots that clients use, as any number. The node is then one of its shard
- * @param waits whether the step waits for one of the rare {@link Moments} of a simulation
+ * @param moment for which of the {@link Moments} of a simulation the step waits
  * @param promotes whether an operator orders a failover in the same shard soon. A replica shows what it has missed only as a primary
  */
-record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, boolean waits, boolean promotes) {
+record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment moment, boolean promotes) {
 
     static final int ANY_SLOT = -1;
 
@@ -29,6 +29,7 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, boolean
     private static final double SHARE_WITH_ANY_SLOT = 0.25;
     private static final double WAITING_SHARE_OF_SUDDEN = 0.75;
     private static final double WAITING_SHARE_OF_OTHERS = 0.2;
+    private static final double SHARE_OF_KILLS_IN_FULL_SYNC = 0.2;
     private static final double PROMOTING_SHARE_OF_FAULTS = 0.25;
     private static final double SHARE_OF_KINDS = 0.6;
 
@@ -58,9 +59,27 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, boolean
         }
     }
 
+    /** When a step begins. */
+    enum Moment {
+        NOW(""), RARE(" in a rare moment"), FULL_SYNC(" in the next full sync");
+
+        private final String text;
+
+        Moment(String text) {
+            this.text = text;
+        }
+
+        static Moment random(Kind kind, RandomGenerator random) {
+            if ((kind == Kind.KILL || kind == Kind.POWER_LOSS) && random.nextDouble() < SHARE_OF_KILLS_IN_FULL_SYNC) {
+                return FULL_SYNC;
+            }
+            return random.nextDouble() < (Kind.SUDDEN.contains(kind) ? WAITING_SHARE_OF_SUDDEN : WAITING_SHARE_OF_OTHERS) ? RARE : NOW;
+        }
+    }
+
     /** A step that begins at once, at the node with this index. */
     static Step at(Kind kind, int node) {
-        return new Step(kind, node, Silence.PAUSE, 0, ANY_SLOT, false, false);
+        return new Step(kind, node, Silence.PAUSE, 0, ANY_SLOT, Moment.NOW, false);
     }
 
     /** A random sequence. Half of the pauses are so short that the steps overlap. */
@@ -77,7 +96,8 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, boolean
             int pauseMs = kind == Kind.LONG_SILENCE ? TrialCluster.NODE_TIMEOUT_MS + random.nextInt(ELECTION_MS_MAX)
                     : random.nextBoolean() ? random.nextInt(4) : random.nextInt(PAUSE_MS_MAX + 1);
             int node = random.nextInt(NODES);
-            steps.add(new Step(kind, node, Silence.values()[random.nextInt(Silence.values().length)], pauseMs, ANY_SLOT, false, false));
+            Silence silence = Silence.values()[random.nextInt(Silence.values().length)];
+            steps.add(new Step(kind, node, silence, pauseMs, ANY_SLOT, Moment.NOW, false));
         }
         return steps;
     }
@@ -97,14 +117,13 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, boolean
         return sequence(random, some, length).stream().map(step -> new Step(step.kind, step.node, step.silence,
                 step.kind == Kind.LONG_SILENCE ? step.pauseMs : stretch * step.pauseMs,
                 random.nextDouble() < SHARE_WITH_ANY_SLOT ? ANY_SLOT : firstSlot + random.nextInt(slots),
-                random.nextDouble() < (Kind.SUDDEN.contains(step.kind) ? WAITING_SHARE_OF_SUDDEN : WAITING_SHARE_OF_OTHERS),
+                Moment.random(step.kind, random),
                 !Course.PLANNED.steps().contains(step.kind) && random.nextDouble() < PROMOTING_SHARE_OF_FAULTS)).toList();
     }
 
     @Override
     public String toString() {
         return kind + (kind == Kind.SHORT_SILENCE || kind == Kind.LONG_SILENCE ? " " + silence : "") + " " + node
-                + (slot == ANY_SLOT ? "" : " of shard " + slot) + (waits ? " in a rare moment" : "")
-                + (promotes ? ", then a failover" : "");
+                + (slot == ANY_SLOT ? "" : " of shard " + slot) + moment.text + (promotes ? ", then a failover" : "");
     }
 }

@@ -168,7 +168,12 @@ final class TrialCluster implements AutoCloseable {
 
     /** Waits for the moment of a simulated step, and returns its node. */
     private int aim(Step step) {
-        int port = (step.waits() ? moments.awaitRare() : OptionalInt.empty()).orElseGet(() -> {
+        OptionalInt ofMoment = switch (step.moment()) {
+            case NOW -> OptionalInt.empty();
+            case RARE -> moments.awaitRare();
+            case FULL_SYNC -> moments.awaitFullSync(() -> over);
+        };
+        int port = ofMoment.orElseGet(() -> {
             List<Integer> shard = step.slot() == Step.ANY_SLOT ? List.of() : shards.ofSlot(usedSlot(step));
             List<Integer> choices = shard.isEmpty() ? ports() : shard;
             return choices.get(step.node() % choices.size());
