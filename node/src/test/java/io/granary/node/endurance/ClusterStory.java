@@ -87,12 +87,13 @@ final class ClusterStory {
             Pause.ms(TrialCluster.NODE_TIMEOUT_MS);
             note(cluster.repair());
         }
+        FinalChecks checks = new FinalChecks(cluster, conditions.course());
         if (problems.isEmpty()) {
             features.forEach(feature -> ask(feature, Feature::check));
-            note(cluster.compareReplicas());
-            note(cluster.findOpenSlots());
+            note(checks.compareReplicas());
+            note(checks.findOpenSlots());
         }
-        note(cluster.loggedFault());
+        note(checks.loggedFault());
     }
 
     private void takeWhileClientsWork(List<Step> steps) {

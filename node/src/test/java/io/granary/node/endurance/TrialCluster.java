@@ -12,8 +12,6 @@ import io.granary.slots.Slot;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -114,6 +112,11 @@ final class TrialCluster implements AutoCloseable {
     List<Integer> ports() {
         Stream<Integer> embedded = cluster.nodes().stream().map(EmbeddedNode::port);
         return (released == null ? embedded : Stream.concat(embedded, Stream.of(released.port()))).toList();
+    }
+
+    /** Has a folder for each node. */
+    Path directory() {
+        return cluster.directory();
     }
 
     /** The slots that clients use, which are moved. Clients add theirs. */
@@ -360,7 +363,7 @@ final class TrialCluster implements AutoCloseable {
     }
 
     /** How the running nodes see the cluster. Unlike a command, this does not wait for a paused node. */
-    private Stream<ClusterView> runningViews() {
+    Stream<ClusterView> runningViews() {
         return cluster.nodes().stream().mapMulti((node, views) -> {
             synchronized (node) {
                 if (node.isRunning()) {
@@ -431,7 +434,7 @@ final class TrialCluster implements AutoCloseable {
     }
 
     /** Returns the reply; an empty text if the node has ended. */
-    private static String ask(int port, String... words) {
+    static String ask(int port, String... words) {
         try (Connection client = Connection.to(port)) {
             return client.ask(words).text();
         } catch (IOException | UncheckedIOException _) {
@@ -473,69 +476,13 @@ final class TrialCluster implements AutoCloseable {
         });
     }
 
-    /** The name of the primary that a node follows; null if it follows none. */
-    private static String primaryOf(int port) {
-        String line = ask(port, "CLUSTER", "NODES").lines().filter(each -> each.contains("myself,slave")).findFirst().orElse(null);
-        return line == null ? null : line.split(" ")[3];
-    }
-
     /** How each node sees the cluster. */
-    private String views() {
+    String views() {
         StringBuilder views = new StringBuilder();
         for (int port : ports()) {
             views.append('\n').append(port).append(":\n").append(ask(port, "CLUSTER", "NODES")).append(ask(port, "INFO", "replication"));
         }
         return views.toString();
-    }
-
-    /**
-     * No slot is migrating or importing, because the steps move only whole slots. Returns what is wrong. A node opens a slot on purpose if
-     * it finds the keys of another node in an old snapshot, and the last release also does so after a kill.
-     */
-    String findOpenSlots() {
-        boolean open = course != Course.WITHOUT_FILES && course != Course.WITH_LAST_RELEASE
-                && runningViews().anyMatch(view -> !view.importing().isEmpty() || !view.migrating().isEmpty());
-        return open ? "a node has an open slot" + views() : null;
-    }
-
-    /** Each replica has the data of its primary. Returns what is wrong. */
-    String compareReplicas() {
-        List<Integer> ports = ports();
-        for (int replica : ports) {
-            String name = primaryOf(replica);
-            if (name != null) {
-                int primary = ports.stream().filter(port -> ask(port, "CLUSTER", "MYID").equals(name)).findFirst().orElseThrow();
-                long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
-                while (!haveSameData(primary, replica)) {
-                    if (System.nanoTime() - deadline > 0) {
-                        return "replica " + replica + " has other data than its primary " + primary + views();
-                    }
-                    Pause.ms(10);
-                }
-            }
-        }
-        return null;
-    }
-
-    /** Two equal errors prove nothing. */
-    private static boolean haveSameData(int one, int other) {
-        String digest = ask(one, "DEBUG", "DIGEST");
-        return digest.matches("\\p{XDigit}{40}") && digest.equals(ask(other, "DEBUG", "DIGEST"));
-    }
-
-    /** The first internal fault that a node has logged; null if there is none. Only such a message has a stack trace. */
-    String loggedFault() throws IOException {
-        try (Stream<Path> folders = Files.list(cluster.directory())) {
-            for (Path folder : folders.sorted().toList()) {
-                List<String> lines = Files.readAllLines(folder.resolve("log"), StandardCharsets.ISO_8859_1);
-                for (int i = 2; i < lines.size(); i++) {
-                    if (lines.get(i).startsWith("\tat ")) {
-                        return "node " + folder.getFileName() + " has logged a fault: " + String.join("\n", lines.subList(i - 2, i + 1));
-                    }
-                }
-            }
-        }
-        return null;
     }
 
     /** Stops all nodes. The folder gets their files and logs, and what their threads were doing. */
