@@ -106,7 +106,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         lostSlots = new LostSlots(
                 keyspace, this::view, units, changes, configuration.flag("lazyfree-lazy-server-del"),
                 unfinished, this::replicationOffset, durable, log);
-        loadedSlots = new LoadedSlots(keyspace, this, lostSlots.former(), log);
+        loadedSlots = new LoadedSlots(keyspace, this, unfinished::contains, log);
         driver = new GossipDriver(
                 settings.gossip(), settings.nodesFile(), dataFiles(configuration), disk, random, clock,
                 new SourceAddress(configuration), network, tls, protection, lostSlots::drop, unfinished, broken, pubsub, log);

@@ -438,7 +438,7 @@ public final class GossipDriver {
     private void noteLostSlots(Output output) {
         if (output instanceof Output.DropKeys(int[] slots)) {
             ClusterView before = view();
-            unfinished.add(SlotSet.of(slots).filter(slot -> before == null || !before.migrating().containsKey(slot)));
+            unfinished.expect(SlotSet.of(slots).filter(slot -> before == null || !before.migrating().containsKey(slot)));
         }
     }
 

@@ -7,26 +7,26 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.log.NodeLog;
 import io.granary.slots.Slot;
-import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
 
 /**
  * Adjusts the slots of a primary to the keys that it has loaded from its file. If such a slot has no owner, this node becomes the
  * owner. If another node owns the slot, this node marks the slot as importing and keeps the keys, because there may be no other
- * copy. Slots that a slot migration is moving stay as they are, and so do those whose keys this node was deleting when it ended.
+ * copy. Slots that a slot migration is moving stay as they are, and so do those whose keys this node is about to delete.
  */
 final class LoadedSlots {
 
     private final Keyspace keyspace;
     private final ClusterServices cluster;
-    private final SlotSet lost;
+    private final IntPredicate lost;
     private final NodeLog log;
 
     /** @param lost the slots whose keys are deleted afterwards */
-    LoadedSlots(Keyspace keyspace, ClusterServices cluster, SlotSet lost, NodeLog log) {
+    LoadedSlots(Keyspace keyspace, ClusterServices cluster, IntPredicate lost, NodeLog log) {
         this.keyspace = keyspace;
         this.cluster = cluster;
         this.lost = lost;
@@ -43,7 +43,7 @@ final class LoadedSlots {
         List<CompletableFuture<Output.Answer>> answers = new ArrayList<>();
         for (int slot = 0; slot < Slot.COUNT && !view.myself().is(NodeFlag.REPLICA); slot++) {
             if (keyspace.sizeOfSlot(slot) == 0 || view.isMine(slot) || view.importingFrom(slot) != null || changesHands(view, slot)
-                    || keyspace.hidden().contains(slot) || lost.contains(slot)) {
+                    || keyspace.hidden().contains(slot) || lost.test(slot)) {
                 continue;
             }
             NodeView owner = view.owner(slot);

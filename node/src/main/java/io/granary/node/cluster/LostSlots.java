@@ -44,6 +44,10 @@ public final class LostSlots implements AutoCloseable {
             Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("lost-slots").factory());
     private final LongAdder deleted = new LongAdder();
     private volatile boolean closed;
+    /** Guarded by this, as the next field. */
+    private boolean loaded;
+    /** The slots that were lost while the data was loading. A deletion at that time would miss the keys that are loaded later. */
+    private SlotSet lostEarly = SlotSet.EMPTY;
 
     /**
      * @param units the log in which replicas read the deletions
@@ -74,19 +78,25 @@ public final class LostSlots implements AutoCloseable {
      * Starts to delete the keys of slots that the gossip machine has found lost, and returns at once. The machine may have found
      * that a while ago. So keys stay if this node has become a replica since, or if a slot migration is moving the slot.
      */
-    void drop(int[] slots) {
-        if (slots.length == 0) {
-            return;
+    synchronized void drop(int[] slots) {
+        SlotSet lost = SlotSet.of(slots);
+        if (!loaded) {
+            lostEarly = lostEarly.plus(lost);
+        } else if (!lost.isEmpty()) {
+            unfinished.add(lost);
+            delete(lost);
         }
-        unfinished.add(SlotSet.of(slots));
+    }
+
+    private void delete(SlotSet slots) {
         worker.execute(() -> {
-            drop(slots, this::isStillLost, unfinished::save);
+            drop(slots.toArray(), this::isStillLost, unfinished::save);
             units.wake();
             awaitDisk();
             if (closed) {
                 unfinished.save();
             } else {
-                unfinished.remove(SlotSet.of(slots));
+                unfinished.remove(slots);
                 unfinished.saveIfKept();
             }
         });
@@ -94,7 +104,7 @@ public final class LostSlots implements AutoCloseable {
 
     private boolean isStillLost(int slot) {
         ClusterView now = view.get();
-        return !now.myself().is(NodeFlag.REPLICA) && !keyspace.hidden().contains(slot)
+        return !now.myself().is(NodeFlag.REPLICA) && !keyspace.hidden().contains(slot) && !unfinished.isExpected(slot)
                 && now.handOvers().grants().stream().noneMatch(grant -> grant.slots().contains(slot));
     }
 
@@ -109,24 +119,23 @@ public final class LostSlots implements AutoCloseable {
         }
     }
 
-    /** The slots whose keys the last process has not deleted completely. */
-    SlotSet former() {
-        return unfinished.former();
-    }
-
     /**
-     * Goes on with what the last process has not completed. Called once, when the data is loaded. Waits until the cluster has confirmed
-     * that this node still is a primary: if a replica has replaced it, the deletions would be changes that no other node has.
+     * Begins the deletions that the last process has not completed, and those of slots that were lost since the start. Called once, when
+     * the data is loaded. The deletions wait until the cluster has confirmed that this node still is a primary: if a replica has replaced
+     * it, they would be changes that no other node has.
      */
-    void resume() {
-        if (!former().isEmpty()) {
+    synchronized void resume() {
+        loaded = true;
+        unfinished.add(lostEarly);
+        SlotSet due = unfinished.due();
+        if (!due.isEmpty()) {
             worker.execute(() -> {
                 while (!closed && !view.get().ok()) {
                     LockSupport.parkNanos(POLL_NANOS);
                 }
             });
+            delete(due);
         }
-        drop(former().toArray());
     }
 
     /** Stops, even in the middle of a slot. When this method returns, the worker thread no longer uses the data. */

@@ -14,6 +14,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -56,6 +57,9 @@ final class NodesFileStore {
     private Closeable lock;
     /** Whether the last save that needed an fsync has failed, or the copy after it. Used only by the writer thread. */
     private boolean owed;
+    /** Whether the last save has failed. Used only by the writer thread, as the next field. */
+    private boolean failed;
+    private final List<Runnable> afterSuccess = new ArrayList<>();
 
     /**
      * @param data files of which at least one exists if the node has ever had keys
@@ -144,10 +148,19 @@ final class NodesFileStore {
         }
     }
 
-    /** Runs a short task when the saves that were requested so far have ended. It does not run after {@link #close}. */
+    /**
+     * Runs a short task when the saves that were requested so far are stored. After a failed save, the task waits for one that succeeds. It
+     * does not run after {@link #close}.
+     */
     void afterSaves(Runnable task) {
         try {
-            writer.execute(task);
+            writer.execute(() -> {
+                if (failed) {
+                    afterSuccess.add(task);
+                } else {
+                    task.run();
+                }
+            });
         } catch (RejectedExecutionException _) {
             // the node is stopping
         }
@@ -167,12 +180,16 @@ final class NodesFileStore {
             }
         } catch (IOException failure) {
             owed = synced;
+            failed = true;
             log.warning("The cluster configuration file " + file() + " cannot be saved: " + failure);
             next.outcome().of(save.generation(), failure);
             return;
         }
         next.outcome().of(save.generation(), null);
         owed = synced && !copied(content);
+        failed = false;
+        afterSuccess.forEach(Runnable::run);
+        afterSuccess.clear();
     }
 
     /** Writes the copy after the file. No request waits for the copy: a node that starts from it assumes that a save may be missing. */

@@ -45,7 +45,7 @@ final class PublishedView {
     /** Notified of each new view. */
     private final Object published = new Object();
 
-    /** @param dropKeys gets the slots whose keys are to be deleted; may take long */
+    /** @param dropKeys gets the slots whose keys are to be deleted; must return quickly */
     PublishedView(Consumer<int[]> dropKeys, Scheduler later, Clock clock) {
         this.dropKeys = dropKeys;
         this.later = later;

@@ -22,11 +22,13 @@ final class UnfinishedDeletions {
     private final Path file;
     private final BooleanSupplier appends;
     private final NodeLog log;
-    private final SlotSet former;
     /** Held while the file is written. The bus thread never takes it. */
     private final Object writing = new Object();
-    private SlotSet slots;
-    /** Whether the file differs from {@link #slots}. */
+    /** The slots whose keys may be deleted now. At the start, these are the slots that the last process has left. */
+    private SlotSet due;
+    /** The slots whose keys must stay until the nodes file says that they are lost. */
+    private SlotSet expected = SlotSet.EMPTY;
+    /** Whether the file differs from these slots. */
     private volatile boolean changed;
     /** Whether the last write has failed. Guarded by {@link #writing}. */
     private boolean failing;
@@ -37,8 +39,7 @@ final class UnfinishedDeletions {
         this.disk = disk;
         this.log = log;
         file = nodesFile.resolveSibling(nodesFile.getFileName() + ".lost").toAbsolutePath();
-        former = read();
-        slots = former;
+        due = read();
     }
 
     private SlotSet read() {
@@ -56,20 +57,34 @@ final class UnfinishedDeletions {
         }
     }
 
-    /** The slots whose deletion the process before this one has begun and not completed. */
-    SlotSet former() {
-        return former;
+    synchronized SlotSet due() {
+        return due;
     }
 
-    /** The keys of these slots will be deleted. Does no I/O. */
+    synchronized boolean isExpected(int slot) {
+        return expected.contains(slot);
+    }
+
+    synchronized boolean contains(int slot) {
+        return due.contains(slot) || expected.contains(slot);
+    }
+
+    /** The next nodes file will say that these slots are lost. Does no I/O. */
+    synchronized void expect(SlotSet lost) {
+        expected = expected.plus(lost);
+        changed = true;
+    }
+
+    /** The keys of these slots may be deleted now. Does no I/O. */
     synchronized void add(SlotSet lost) {
-        slots = slots.plus(lost);
+        due = due.plus(lost);
+        expected = expected.minus(lost);
         changed = true;
     }
 
     /** The keys of these slots are deleted, or stay. Does no I/O. */
     synchronized void remove(SlotSet done) {
-        slots = slots.minus(done);
+        due = due.minus(done);
         changed = true;
     }
 
@@ -102,7 +117,7 @@ final class UnfinishedDeletions {
         SlotSet now;
         synchronized (this) {
             changed = false;
-            now = slots;
+            now = due.plus(expected);
         }
         try {
             if (!now.isEmpty()) {

@@ -86,6 +86,7 @@ final class LostSlotsTest {
         keyspace.hidden().add(SlotSet.of(arriving));
         try (LostSlots slots = lostSlots(
                 MadeUpView.of(ME, List.of(ME, PEER), owners, Map.of(), Map.of(), true, 1, 2), new UnreadLog())) {
+            slots.resume();
             slots.drop(new int[] {arriving, lost});
             await().until(() -> keysIn(lost) == 0);
             assertThat(keysIn(arriving)).isOne();
@@ -101,17 +102,37 @@ final class LostSlotsTest {
         ClusterView view = MadeUpView.of(ME, List.of(ME, PEER), owners, Map.of(), Map.of(), true, 1, 2);
         condition.delays().pause(PausePurpose.SHUTDOWN, false, Long.MAX_VALUE);
         try (LostSlots ending = lostSlots(view, new UnreadLog())) {
+            ending.resume();
             ending.drop(new int[] {lost});
         }
         condition.delays().resume(PausePurpose.SHUTDOWN);
         assertThat(keysIn(lost)).isOne();
         try (LostSlots next = lostSlots(view, new UnreadLog())) {
-            assertThat(next.former()).isEqualTo(SlotSet.of(lost));
             next.resume();
             await().until(() -> keysIn(lost) == 0 && !Files.exists(folder.resolve("nodes.conf.lost")));
         }
-        try (LostSlots last = lostSlots(view, new UnreadLog())) {
-            assertThat(last.former()).isEqualTo(SlotSet.EMPTY);
+    }
+
+    /** The last process has noted the slot, but has not stored the end of its grant. This process has not stored it either. */
+    @Test
+    void aSlotKeepsItsKeysAndItsNoteUntilTheNodesFileSaysThatItIsLost() {
+        int granted = put("granted");
+        int lost = put("lost");
+        owners[granted] = PEER;
+        owners[lost] = PEER;
+        UnfinishedDeletions last = unfinished();
+        last.expect(SlotSet.of(granted, lost));
+        last.save();
+        UnfinishedDeletions unfinished = unfinished();
+        unfinished.expect(SlotSet.of(granted));
+        ClusterView view = MadeUpView.of(ME, List.of(ME, PEER), owners, Map.of(), Map.of(), true, 1, 2);
+        try (LostSlots slots = lostSlots(view, new UnreadLog(), unfinished)) {
+            slots.resume();
+            await().until(() -> !unfinished().contains(lost));
+            assertThat(keysIn(granted)).isOne();
+            assertThat(unfinished().contains(granted)).isTrue();
+            slots.drop(new int[] {granted});
+            await().until(() -> keysIn(granted) == 0);
         }
     }
 
@@ -148,10 +169,17 @@ final class LostSlotsTest {
     }
 
     private LostSlots lostSlots(ClusterView view, UnitLog units) {
+        return lostSlots(view, units, unfinished());
+    }
+
+    private UnfinishedDeletions unfinished() {
+        return new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), () -> true, NodeLog.silent());
+    }
+
+    private LostSlots lostSlots(ClusterView view, UnitLog units, UnfinishedDeletions unfinished) {
         return new LostSlots(
                 keyspace, () -> view, units, new OwnChanges(condition), Configuration.of().flag("lazyfree-lazy-server-del"),
-                new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), () -> true, NodeLog.silent()), () -> 0, _ -> true,
-                NodeLog.silent());
+                unfinished, () -> 0, _ -> true, NodeLog.silent());
     }
 
     private int put(String key) {

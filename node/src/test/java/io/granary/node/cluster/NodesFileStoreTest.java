@@ -131,8 +131,21 @@ class NodesFileStoreTest {
     }
 
     @Test
+    void aTaskAfterAFailedSaveWaitsForOneThatSucceeds() throws InterruptedException {
+        full = true;
+        save(1, true);
+        store.afterSaves(() -> ended.add(new Ended(0, null)));
+        assertThat(ended.take().failure()).isNotNull();
+        save(2, true);
+        assertThat(ended.take().failure()).isNotNull();
+        full = false;
+        save(3, true);
+        assertThat(List.of(ended.take(), ended.take())).containsExactly(new Ended(3, null), new Ended(0, null));
+    }
+
+    @Test
     void lostSlotsAreNotedFirstOnlyWithAnAppendOnlyFile() throws InterruptedException {
-        unfinished.add(SlotSet.of(5));
+        unfinished.expect(SlotSet.of(5));
         save(1, true);
         assertThat(ended.take()).isEqualTo(new Ended(1, null));
         assertThat(folder.resolve("nodes.conf.lost")).doesNotExist();

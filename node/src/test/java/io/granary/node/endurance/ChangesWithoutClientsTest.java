@@ -153,6 +153,31 @@ class ChangesWithoutClientsTest {
         }
     }
 
+    /** A source that restarts just after a move may hear of the new owner before it has loaded the keys. */
+    @Simulated
+    void keysOfASlotThatLeavesDuringTheLoadAreDeleted() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--appendonly", "yes", "--key-load-delay", "500000")) {
+            EmbeddedNode source = cluster.node(0);
+            EmbeddedNode target = cluster.node(1);
+            try (Connection client = Connection.to(source.port())) {
+                client.ask("MSET", "{06S}1", "value", "{06S}2", "value");
+                client.ask("BGREWRITEAOF");
+                await().atMost(TIMEOUT).until(() -> client.ask("INFO", "persistence").text().contains("aof_rewrite_in_progress:0"));
+            }
+            source.stop();
+            try (Connection client = Connection.to(target.port())) {
+                assertThat(client.ask("CLUSTER", "SETSLOT", SLOT, "NODE", target.id().hex()).text()).isEqualTo("OK");
+            }
+            source.start();
+
+            assertThat(source.view().isMine(0)).isFalse();
+            assertThat(source.view().importing()).isEmpty();
+            try (Connection client = Connection.to(source.port())) {
+                await().atMost(TIMEOUT).until(() -> client.ask("DBSIZE").text().equals("0"));
+            }
+        }
+    }
+
     /** Whether a nodes file has no open grant, and gives the slot to the other node. */
     private static boolean showsEndOfMove(String nodesFile) {
         return !nodesFile.contains("handovers") && nodesFile.lines().noneMatch(line -> line.contains("myself") && line.contains(" 0-"));
