@@ -79,12 +79,11 @@ final class Claims {
         }
     }
 
-    private OpenClaim open(OpenHandOver taken, boolean back, boolean restored) {
+    private void open(OpenHandOver taken, boolean back, boolean restored) {
         OpenClaim begun = new OpenClaim(
                 state, messages, unresolved, known, taken, otherSide(taken.other()), back, restored);
         open = begun;
         begun.begin();
-        return begun;
     }
 
     /** The node with that ID, or a placeholder if it was forgotten. */
@@ -162,6 +161,10 @@ final class Claims {
         }
         if (open != null && !open.isBack() && open.job().equals(step.job())) {
             return claimAgain(open, number);
+        }
+        if (recovery.decline(step.job())) {
+            state.out.afterSave(refused(number, "the data may not be here"));
+            return null;
         }
         boolean unsure = open != null && open.slots().intersects(step.slots())
                 || recovery.slots().intersects(step.slots());
@@ -293,14 +296,11 @@ final class Claims {
     private void goOn() {
         HandOverRecovery.Claim next = recovery.next();
         if (next != null) {
-            OpenClaim begun = open(next.open(), false, next.restored());
-            if (next.doubtful()) {
-                begun.doubt();
-            }
+            open(next.open(), false, next.restored());
             return;
         }
         OpenHandOver grant = grants.open();
-        if (revocation.isDue() && grant != null) {
+        if (recovery.isEmpty() && revocation.isDue() && grant != null) {
             questions.addAll(revocation.end());
             reclaim(grant);
         }

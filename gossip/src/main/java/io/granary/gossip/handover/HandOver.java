@@ -54,6 +54,7 @@ public final class HandOver {
     private final RemoteGrants known;
     private final Grants grants;
     private final Imports imports;
+    private final DoubtfulClaims doubtful;
     private final HandOverRecovery recovery;
     private final Claims claims;
 
@@ -72,7 +73,8 @@ public final class HandOver {
         this.known = known;
         this.grants = new Grants(state, messages);
         this.imports = new Imports(state, higher);
-        this.recovery = new HandOverRecovery(state, known, grants);
+        this.doubtful = new DoubtfulClaims(state, known);
+        this.recovery = new HandOverRecovery(state, known, grants, doubtful);
         this.claims = new Claims(state, messages, unresolved, reelection, known, grants, imports, recovery);
     }
 
@@ -90,7 +92,9 @@ public final class HandOver {
                     claims.restore(open);
                 }
                 case CLAIM -> {
-                    if (claims.open() == null) {
+                    if (open.epoch() < state.myself.configEpoch) {
+                        doubtful.add(open);
+                    } else if (claims.open() == null) {
                         claims.restore(open);
                     } else {
                         recovery.restore(open);
@@ -180,6 +184,11 @@ public final class HandOver {
         imports.forget(job);
         state.out.afterSave(new Output.Answer(number, "OK", null));
         return null;
+    }
+
+    /** A primary has sent its claims. To be called before they change the owners of slots. */
+    public void heard(Node primary, BusHeader header) {
+        doubtful.heard(primary, header);
     }
 
     /** A node has answered {@link Messages#askForConfirmation}. */

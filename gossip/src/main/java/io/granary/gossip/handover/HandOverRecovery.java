@@ -4,12 +4,12 @@ import io.granary.gossip.SlotGrant;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver.Stage;
 import io.granary.gossip.state.ClusterState;
-import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
 import io.granary.slots.SlotSet;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
  * of the target could have won with them. If the target owns them, this node asks the primary of the target's shard.
  *
  * <p>CLAIMS. A node that is elected in the target's place with the slots continues the claim in its own epoch, and writes
- * when it is sure in the same way. It does not continue the claim if it has started with less data than it had, or led the
+ * when it is sure in the same way. It may lack the data if it has started with less data than it had, or led the
  * shard before and has not been in sync since, or if its predecessor has not told it of the claim. Then it leaves the slots
- * to the source, which has their data and takes them back. What the predecessor may have written to them is lost. But if this
- * process has not heard the source yet, the grant may be over, and the source may have deleted the keys. So it waits for the source.
+ * to the source, if the source still has their data ({@link DoubtfulClaims}). What the predecessor may have written to them is lost.
  */
 final class HandOverRecovery {
 
     private final ClusterState state;
     private final RemoteGrants known;
     private final Grants grants;
+    private final DoubtfulClaims doubtful;
 
     /** Claims that are not confirmed yet. This node continues with them one by one. */
     private final Deque<Claim> claims = new ArrayDeque<>();
@@ -38,32 +38,35 @@ final class HandOverRecovery {
     /**
      * A claim to continue.
      *
-     * @param restored whether it is from before a restart
-     * @param doubtful whether this node may lack the data, and continues only if the source has ended its grant
+     * @param restored whether it is from before a restart, or was doubtful
      */
-    record Claim(OpenHandOver open, boolean restored, boolean doubtful) {}
+    record Claim(OpenHandOver open, boolean restored) {}
 
-    HandOverRecovery(ClusterState state, RemoteGrants known, Grants grants) {
+    HandOverRecovery(ClusterState state, RemoteGrants known, Grants grants, DoubtfulClaims doubtful) {
         this.state = state;
         this.known = known;
         this.grants = grants;
+        this.doubtful = doubtful;
     }
 
     /** A claim from before a restart; there may be several. */
     void restore(OpenHandOver claim) {
-        claims.add(new Claim(claim, true, false));
+        claims.add(new Claim(claim, true));
     }
 
+    /** Only a doubtful claim is stored with a lower epoch than the config epoch of this node. */
     List<OpenHandOver> stored() {
-        return claims.stream().map(Claim::open).toList();
+        Stream<OpenHandOver> complete = claims.stream().map(Claim::open)
+                .map(open -> new OpenHandOver(Stage.CLAIM, open.job(), open.slots(), open.other(), state.myself.configEpoch));
+        return Stream.concat(complete, doubtful.stored().stream()).toList();
     }
 
     boolean isEmpty() {
-        return claims.isEmpty();
+        return claims.isEmpty() && state.handOver.doubted.isEmpty();
     }
 
     SlotSet slots() {
-        SlotSet slots = SlotSet.EMPTY;
+        SlotSet slots = state.handOver.doubted;
         for (Claim claim : claims) {
             slots = slots.plus(claim.open().slots());
         }
@@ -71,16 +74,24 @@ final class HandOverRecovery {
     }
 
     @Nullable Claim next() {
-        return claims.poll();
+        OpenHandOver settled = doubtful.next();
+        return settled == null ? claims.poll() : new Claim(settled, true);
+    }
+
+    /** As {@link DoubtfulClaims#decline}. */
+    boolean decline(String job) {
+        return doubtful.decline(job);
     }
 
     void clear() {
         claims.clear();
+        doubtful.clear();
         state.failover.elected = false;
     }
 
     /** To be called after every input, as a primary. */
     void step() {
+        doubtful.step();
         if (!state.failover.elected) {
             return;
         }
@@ -102,17 +113,12 @@ final class HandOverRecovery {
     private void inheritClaim(SlotGrant grant) {
         boolean claimed = state.handOver.claimedByPrimary.isEmpty() || state.handOver.claimedByPrimary.containsAll(grant.slots());
         boolean complete = !state.data.outOfStep && (!state.data.startedWithLess || state.data.replication.linked() && claimed);
-        OpenHandOver claim = new OpenHandOver(Stage.CLAIM, grant.job(), grant.slots(), grant.holder(), state.myself.configEpoch);
-        Node source = state.node(grant.holder());
+        OpenHandOver claim = new OpenHandOver(Stage.CLAIM, grant.job(), grant.slots(), grant.holder(), grant.epoch());
         if (complete) {
-            claims.add(new Claim(claim, false, false));
-        } else if (source != null && !known.hasHeard(source)) {
-            state.notice("Slots " + grant.slots() + " wait until " + grant.holder() + " tells whether it still has their data");
-            claims.add(new Claim(claim, true, true));
+            claims.add(new Claim(claim, false));
         } else {
-            state.notice("Slots " + grant.slots() + " are left to " + grant.holder() + ", which has their data");
-            state.release(grant.slots());
-            state.dropKeys(grant.slots());
+            state.notice("Slots " + grant.slots() + " wait until " + grant.holder() + " tells whether it still has their data");
+            doubtful.add(claim);
         }
     }
 }

@@ -51,7 +51,6 @@ final class OpenClaim {
     private Stage stage = Stage.STORING;
     private long generation;
     private @Nullable QuorumConfirmation confirmation;
-    private boolean doubtful;
     private boolean declined;
     private boolean failed;
 
@@ -111,7 +110,7 @@ final class OpenClaim {
 
     /** The form in which the claim is stored; null once a majority has confirmed it. */
     @Nullable OpenHandOver stored() {
-        return stage == Stage.ENDING ? null : new OpenHandOver(OpenHandOver.Stage.CLAIM, job, slots, rival.id, epoch);
+        return stage == Stage.ENDING ? null : new OpenHandOver(OpenHandOver.Stage.CLAIM, job, slots, rival.id, state.myself.configEpoch);
     }
 
     /**
@@ -124,12 +123,7 @@ final class OpenClaim {
      */
     boolean isUnwanted() {
         boolean sourceMayAsk = state.node(rival.id) == rival && rival.isPrimary() && !known.hasHeard(rival);
-        return !back && restored && (state.data.hollow || doubtful) && (sourceMayAsk || known.isOpen(job));
-    }
-
-    /** This node may lack the data of the slots, although it has more than its predecessor. */
-    void doubt() {
-        doubtful = true;
+        return !back && restored && state.data.hollow && (sourceMayAsk || known.isOpen(job));
     }
 
     /** Gives the claim up: the source has the data, and takes the slots back. */

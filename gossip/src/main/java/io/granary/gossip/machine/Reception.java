@@ -277,6 +277,7 @@ final class Reception {
             return;
         }
         if (sender.isPrimary()) {
+            handOver.heard(sender, header);
             claims.claimed(sender, header.configEpoch(), header.slots());
         }
         claims.correct(link, claimant, header.configEpoch(), header.slots());

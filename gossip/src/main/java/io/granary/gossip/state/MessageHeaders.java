@@ -27,7 +27,8 @@ final class MessageHeaders {
 
     /** The slots that this node may tell others a node owns. Slots that the owner has stopped claiming are left out. */
     SlotSet claimsOf(Node owner) {
-        return owner.slots().minus(state.abandoned()).minus(owner == state.myself ? state.handOver.untold : SlotSet.EMPTY);
+        SlotSet claimed = owner.slots().minus(state.abandoned());
+        return owner == state.myself ? claimed.minus(state.handOver.untold).minus(state.handOver.doubted) : claimed;
     }
 
     BusHeader next() {

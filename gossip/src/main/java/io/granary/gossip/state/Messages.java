@@ -193,7 +193,7 @@ public final class Messages {
         boolean insider = state.handOver.toldReplicas && link.node != null && link.node.primary == state.myself;
         return new BusMessage.Heartbeat(
                 type,
-                insider ? header.with(state.myself.slots()) : header,
+                insider ? header.with(state.myself.slots().minus(state.handOver.doubted)) : header,
                 entries,
                 names || granting ? extensions.of(link) : List.of());
     }

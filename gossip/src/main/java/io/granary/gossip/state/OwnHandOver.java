@@ -27,6 +27,9 @@ public final class OwnHandOver {
 
     public boolean toldReplicas;
 
+    /** Slots that this node has won in an election, but whose data it may lack. It tells no node of them. */
+    public SlotSet doubted = SlotSet.EMPTY;
+
     /**
      * Slots that this node claims at the end of a hand-over, if the claim is not confirmed yet or a successor of this node may
      * not know that it is.

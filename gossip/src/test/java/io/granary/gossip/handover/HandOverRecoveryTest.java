@@ -225,14 +225,68 @@ final class HandOverRecoveryTest {
         isEverywhere(source);
     }
 
+    /** The source has got the answer of the target, and ends its grant only after the election. */
+    @Test
+    void aSuccessorOfTheTargetKeepsTheSlotsIfTheGrantThatItHasHeardEnds() {
+        assertEquals("OK", claim(target, source));
+        hood.pass(1000);
+        targetsReplica.stop();
+        target.stop();
+        restartTargetsShardAndElectItsReplica();
+        assertEquals("OK", source.ask(new OperatorRequest.EndGrant(JOB)));
+        hood.pass(3000);
+        assertEquals(List.of(), targetsReplica.dropped, targetsReplica.log::toString);
+        assertEquals(HandOvers.NONE, targetsReplica.view.handOvers());
+        isEverywhere(targetsReplica);
+    }
+
+    /** The source takes the slots back, while the successor of the target is down with its doubtful claim. */
+    private void takeBackUnheard() {
+        sourcesReplica.stop();
+        hood.pass(2000);
+        claimBeforeTheTargetDies();
+        targetsReplica.stop();
+        electWithoutTheSource();
+        target.stop();
+        targetsReplica.stop();
+        assertEquals("OK", source.ask(new OperatorRequest.RevokeGrant(JOB)));
+    }
+
+    @Test
+    void aSuccessorOfTheTargetLeavesTheSlotsToASourceThatHasTakenThemBack() {
+        takeBackUnheard();
+        targetsReplica.start();
+        hood.pass(3000);
+        assertEquals(HandOvers.NONE, targetsReplica.view.handOvers());
+        isEverywhere(source);
+    }
+
+    @Test
+    void aSuccessorOfTheTargetWaitsForAPrimaryThatMayHaveGotTheSlotsSince() {
+        takeBackUnheard();
+        String next = "cd".repeat(20);
+        long nextEpoch = Long.parseLong(third.ask(new OperatorRequest.PrepareClaim(next, SLOTS, source.id())));
+        assertEquals("OK", source.ask(new OperatorRequest.GrantSlots(next, SLOTS, third.id(), nextEpoch)));
+        assertEquals("OK", third.ask(new OperatorRequest.ClaimSlots(next, SLOTS, source.id(), epoch + 1, nextEpoch)));
+        assertEquals("OK", source.ask(new OperatorRequest.EndGrant(next)));
+        third.stop();
+        targetsReplica.start();
+        hood.pass(3000);
+        assertEquals(SLOTS, targetsReplica.view.handOvers().frozen());
+        assertFalse(targetsReplica.sent.getLast().header().slots().intersects(SLOTS));
+        third.start();
+        hood.pass(3000);
+        isEverywhere(third);
+    }
+
     @Test
     void aSuccessorOfTheTargetThatHasNotTheDataLeavesTheSlotsToTheSource() {
         claimBeforeTheTargetDies();
         targetsReplica.stop();
         restartTargetsShardAndElectItsReplica();
+        assertTrue(claim(targetsReplica, source).startsWith(HandOvers.NO_CLAIM));
         assertTrue(targetsReplica.logged("Slots 10-19 are left to " + source.id()), targetsReplica.log::toString);
         assertFalse(targetsReplica.view.isMine(15));
-        assertTrue(claim(targetsReplica, source).startsWith(HandOvers.NO_CLAIM));
         assertEquals("OK", source.ask(new OperatorRequest.RevokeGrant(JOB)));
         isEverywhere(source);
         assertTrue(targetsReplica.view.isMine(5000));
