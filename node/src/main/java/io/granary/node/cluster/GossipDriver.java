@@ -497,7 +497,7 @@ public final class GossipDriver {
         }
     }
 
-    private void saved(long generation, IOException failure) {
+    private void saved(long generation, @Nullable IOException failure) {
         run(() -> {
             if (failure == null) {
                 firstSave.complete(null);

@@ -24,6 +24,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The nodes file on disk. The file is locked, so that no two nodes share it. A separate thread writes it, because an fsync may take
@@ -34,13 +35,13 @@ final class NodesFileStore {
     /** Called when a generation is stored ({@code failure} is null), or when it cannot be stored. */
     @FunctionalInterface
     interface Outcome {
-        void of(long generation, IOException failure);
+        void of(long generation, @Nullable IOException failure);
     }
 
     private record Waiting(Output.Save save, Outcome outcome) {
 
         /** This save, which also tells the waiting callers of an earlier save that it replaces. */
-        Waiting replacing(Waiting before) {
+        Waiting replacing(@Nullable Waiting before) {
             boolean synced = save.synced() || before != null && before.save.synced();
             return new Waiting(new Output.Save(save.generation(), save.text(), synced), outcome);
         }
@@ -54,7 +55,7 @@ final class NodesFileStore {
     private final ExecutorService writer = Executors.newSingleThreadExecutor(
             ThreadPriority.PROMPT.factory(Thread.ofPlatform().daemon().name("nodes-file")));
     private final AtomicReference<Waiting> waiting = new AtomicReference<>();
-    private Closeable lock;
+    private @Nullable Closeable lock;
     /** Whether the last save that needed an fsync has failed, or the copy after it. Used only by the writer thread. */
     private boolean owed;
     /** Whether the last save has failed. Used only by the writer thread, as the next field. */
@@ -94,7 +95,7 @@ final class NodesFileStore {
     /** The gossip machine with the state of the file, or a new machine if there is no file. */
     Gossip load(GossipSettings settings, RandomGenerator random) throws IOException {
         byte[] current = read(file.file());
-        if (current != null && isBlank(current) && !hasState()) {
+        if (isBlank(current) && !hasState()) {
             log.notice("The cluster configuration file " + file() + " is empty, and there is no other state: this is a new node");
             current = null;
         }
@@ -119,8 +120,8 @@ final class NodesFileStore {
         };
     }
 
-    private static boolean isBlank(byte[] content) {
-        return new String(content, StandardCharsets.ISO_8859_1).isBlank();
+    private static boolean isBlank(byte @Nullable [] content) {
+        return content != null && new String(content, StandardCharsets.ISO_8859_1).isBlank();
     }
 
     /** Whether any file shows that this node has run before. */
@@ -128,7 +129,7 @@ final class NodesFileStore {
         return disk.exists(file.copy()) || data.stream().anyMatch(disk::exists);
     }
 
-    private byte[] read(Path path) throws IOException {
+    private byte @Nullable [] read(Path path) throws IOException {
         try {
             return disk.exists(path) ? disk.read(path) : null;
         } catch (IOException failure) {
