@@ -1,8 +1,10 @@
 package io.granary.node.system;
 
+import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandler;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.util.concurrent.Future;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,6 +34,23 @@ public final class ClosingEventLoops extends MultiThreadIoEventLoopGroup {
 
     public ClosingEventLoops(int count, ThreadFactory threads, IoHandlerFactory transport) {
         this(count, threads, transport, new ConcurrentHashMap<>());
+    }
+
+    /** An event loop whose transport may run its tasks ({@link UringHandler}). */
+    final class Loop extends SingleThreadIoEventLoop {
+
+        private Loop(Executor threads, IoHandlerFactory transport) {
+            super(ClosingEventLoops.this, threads, transport);
+        }
+
+        void runTasks(long nanosMax) {
+            runAllTasks(nanosMax);
+        }
+    }
+
+    @Override
+    protected IoEventLoop newChild(Executor threads, IoHandlerFactory transport, Object... unused) {
+        return new Loop(threads, transport);
     }
 
     @Override

@@ -13,11 +13,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Netty's io_uring for an event loop that can end safely.
+ * Netty's io_uring for an event loop that runs its tasks on time, and that can end safely.
+ *
+ * <p>In one turn, Netty asks the kernel for events again and again, and the tasks of the event loop wait. A client that sends without a pause
+ * can make a turn last for seconds. Netty has no way to end a turn early, so this class runs the tasks between two events.
  *
  * <p>In Netty 4.2.18 to 4.2.21, {@code prepareToDestroy} writes to the eventfd that wakes the event loop, and lets the kernel hold back
  * later operations ({@code IOSQE_IO_DRAIN}). If it runs twice, the event loop may wait for ever. Or Netty frees a buffer that the kernel
@@ -30,39 +34,66 @@ public final class UringHandler extends ForwardingHandler {
     /** How long the event loop waits for the kernel to close its sockets. */
     private static final long CLOSING_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
+    /** How long events may keep the tasks waiting, and tasks the events. Tasks that send what many events have gathered need some time. */
+    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private final ClosingEventLoops.Loop loop;
     /** The sockets for which the kernel may still report events. */
     private final Set<Socket> sockets = new HashSet<>();
-    private boolean ending;
+    private long tasksRanNanos = System.nanoTime();
+    /** Whether Netty is in a turn, and must not begin another one. */
+    private boolean inTurn;
+    /** Null until the event loop begins to end. */
+    private @Nullable Waiting ending;
 
-    private UringHandler(IoHandler uring) {
+    private UringHandler(IoHandler uring, ClosingEventLoops.Loop loop) {
         super(uring);
+        this.loop = loop;
     }
 
-    /** As {@link IoUringIoHandler#newFactory(IoUringIoHandlerConfig)}. */
+    /** As {@link IoUringIoHandler#newFactory(IoUringIoHandlerConfig)}, for {@link ClosingEventLoops}. */
     public static IoHandlerFactory factory(IoUringIoHandlerConfig config) {
         IoHandlerFactory factory = IoUringIoHandler.newFactory(config);
-        return executor -> new UringHandler(factory.newHandler(executor));
+        return executor -> new UringHandler(factory.newHandler(executor), (ClosingEventLoops.Loop) executor);
     }
 
     @Override
     public IoRegistration register(IoHandle socket) throws Exception {
-        if (ending) {
+        if (ending != null) {
             throw new IllegalStateException("the event loop is ending");
         }
         return netty.register(new Socket(socket));
     }
 
-    /** Closes all sockets, and waits until the kernel has done so. */
+    @Override
+    public int run(IoHandlerContext context) {
+        inTurn = true;
+        int events = netty.run(context);
+        inTurn = false;
+        awaitClosing();
+        return events;
+    }
+
+    private void runTasksIfDue() {
+        if (ending == null && System.nanoTime() - tasksRanNanos >= TURN_NANOS) {
+            loop.runTasks(TURN_NANOS);
+            tasksRanNanos = System.nanoTime();
+        }
+    }
+
+    /** Closes all sockets, and waits until the kernel has done so. If a task calls this between two events, {@link #run} waits. */
     @Override
     public void prepareToDestroy() {
-        if (ending) {
-            return;
+        if (ending == null) {
+            ending = new Waiting(System.nanoTime() + CLOSING_NANOS_MAX);
+            List.copyOf(sockets).forEach(Socket::close);
+            awaitClosing();
         }
-        ending = true;
-        List.copyOf(sockets).forEach(Socket::close);
-        Waiting waiting = new Waiting(System.nanoTime() + CLOSING_NANOS_MAX);
-        while (!sockets.isEmpty() && waiting.canBlock()) {
-            netty.run(waiting);
+    }
+
+    private void awaitClosing() {
+        while (ending != null && !inTurn && !sockets.isEmpty() && ending.canBlock()) {
+            netty.run(ending);
         }
     }
 
@@ -98,6 +129,7 @@ public final class UringHandler extends ForwardingHandler {
         @Override
         public void handle(IoRegistration registration, IoEvent event) {
             socket.handle(registration, event);
+            runTasksIfDue();
         }
 
         @Override
