@@ -12,6 +12,7 @@ import io.granary.tools.cluster.Deadline;
 import io.granary.tools.trial.SimulatedMachine;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -30,8 +31,6 @@ class FollowTest {
     private static final int HOME_OF_LINK = 0;
     /** How long a manual failover is valid. */
     private static final int FAILOVER_SECONDS = 5;
-    /** How long the leader of a take-over waits for its replicas, again and again. */
-    private static final int LEADER_WAIT_MS = 100;
     private static final int ROUNDS = 5;
     /** Nodes of Granary without a cluster, because the simulator runs no other program. */
     private static final OldProgram SIMULATED =
@@ -178,9 +177,11 @@ class FollowTest {
             cluster.network().cut(leader.port(), replica.port());
             move.takeOverAndKill(0);
             await().atMost(Move.PATIENCE).until(move::oldServerRefusesWrites);
-            // the lease may end, and the replica may leave, during the same wait of the leader
-            Deadline.pause(new Random(seed).nextInt(LEADER_WAIT_MS));
-            cluster.promote(replica, leader, "FORCE");
+            NewCluster.ask(replica, "CLUSTER", "FAILOVER", "FORCE");
+            // the lease ends, and the replica leaves, during the same wait of the leader
+            await().pollInterval(Duration.ofMillis(1)).until(() -> NewCluster.ask(leader, "INFO", "lease").contains("write_lease_held:0"));
+            NewCluster.ask(leader, "CLIENT", "KILL", "TYPE", "replica");
+            cluster.awaitPromotion(replica, leader);
             cluster.network().heal();
             assertThat(move.awaitOneSide()).as("the cluster has taken over").isFalse();
 

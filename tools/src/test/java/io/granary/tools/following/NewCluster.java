@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 
 /** The cluster to which applications move. Its nodes fail, its slots move, and its network can be cut. */
 record NewCluster(EmbeddedCluster nodes, EmbeddedNetwork network) implements AutoCloseable {
@@ -74,9 +73,14 @@ record NewCluster(EmbeddedCluster nodes, EmbeddedNetwork network) implements Aut
         }
     }
 
-    /** Sends a replica CLUSTER FAILOVER with these options, and waits until its primary knows that it is a replica now. */
-    void promote(EmbeddedNode replica, EmbeddedNode primary, String... options) throws IOException {
-        ask(replica, Stream.concat(Stream.of("CLUSTER", "FAILOVER"), Stream.of(options)).toArray());
+    /** Sends a replica CLUSTER FAILOVER, and waits for its promotion. */
+    void promote(EmbeddedNode replica, EmbeddedNode primary) throws IOException {
+        ask(replica, "CLUSTER", "FAILOVER");
+        awaitPromotion(replica, primary);
+    }
+
+    /** Waits until the replica is a primary, and its former primary knows that. */
+    void awaitPromotion(EmbeddedNode replica, EmbeddedNode primary) {
         await().atMost(PATIENCE).until(() -> replica.view().myself().isPrimary() && !primary.view().myself().isPrimary());
     }
 
