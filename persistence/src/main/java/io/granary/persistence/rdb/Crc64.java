@@ -16,24 +16,24 @@ public final class Crc64 {
     private static final long POLYNOMIAL_REFLECTED = 0x95AC9329AC4BC9B5L;
     private static final int SLICES = 8;
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-    private static final long[][] TABLES = tables();
+    private static final int ENTRIES = 256;
+    /** All tables in one array, whose length the compiler knows. So a look-up needs no check of its index. */
+    private static final long[] TABLES = tables();
 
     private Crc64() {}
 
-    private static long[][] tables() {
-        long[][] tables = new long[SLICES][256];
-        for (int b = 0; b < 256; b++) {
+    private static long[] tables() {
+        long[] tables = new long[SLICES * ENTRIES];
+        for (int b = 0; b < ENTRIES; b++) {
             long crc = b;
             for (int bit = 0; bit < Byte.SIZE; bit++) {
                 crc = (crc & 1) != 0 ? crc >>> 1 ^ POLYNOMIAL_REFLECTED : crc >>> 1;
             }
-            tables[0][b] = crc;
+            tables[b] = crc;
         }
-        for (int slice = 1; slice < SLICES; slice++) {
-            for (int b = 0; b < 256; b++) {
-                long shorter = tables[slice - 1][b];
-                tables[slice][b] = tables[0][(int) shorter & 0xFF] ^ shorter >>> Byte.SIZE;
-            }
+        for (int i = ENTRIES; i < tables.length; i++) {
+            long shorter = tables[i - ENTRIES];
+            tables[i] = tables[(int) shorter & 0xFF] ^ shorter >>> Byte.SIZE;
         }
         return tables;
     }
@@ -47,19 +47,19 @@ public final class Crc64 {
             value = step(value ^ bytes.get(LONG, at));
         }
         for (; at < end; at++) {
-            value = TABLES[0][(int) (value ^ bytes.get(ValueLayout.JAVA_BYTE, at)) & 0xFF] ^ value >>> Byte.SIZE;
+            value = TABLES[(int) (value ^ bytes.get(ValueLayout.JAVA_BYTE, at)) & 0xFF] ^ value >>> Byte.SIZE;
         }
         return value;
     }
 
+    /** The parentheses let the processor combine the look-ups in three rounds instead of seven. */
     private static long step(long word) {
-        return TABLES[7][(int) word & 0xFF]
-                ^ TABLES[6][(int) (word >>> 8) & 0xFF]
-                ^ TABLES[5][(int) (word >>> 16) & 0xFF]
-                ^ TABLES[4][(int) (word >>> 24) & 0xFF]
-                ^ TABLES[3][(int) (word >>> 32) & 0xFF]
-                ^ TABLES[2][(int) (word >>> 40) & 0xFF]
-                ^ TABLES[1][(int) (word >>> 48) & 0xFF]
-                ^ TABLES[0][(int) (word >>> 56)];
+        return ((part(word, 0) ^ part(word, 1)) ^ (part(word, 2) ^ part(word, 3)))
+                ^ ((part(word, 4) ^ part(word, 5)) ^ (part(word, 6) ^ part(word, 7)));
+    }
+
+    /** The contribution of one byte of a word. */
+    private static long part(long word, int index) {
+        return TABLES[(SLICES - 1 - index) * ENTRIES + ((int) (word >>> index * Byte.SIZE) & 0xFF)];
     }
 }

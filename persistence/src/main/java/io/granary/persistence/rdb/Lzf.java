@@ -34,11 +34,12 @@ public final class Lzf {
     private static final int SHORT_COPY_MAX = 8;
     private static final int DISTANCE_MAX = 1 << 13;
     private static final int TABLE_BITS_MIN = 8;
-    private static final int TABLE_BITS_MAX = 15;
+    private static final int TABLE_BITS_MAX = 14;
     private static final int HASH_MULTIPLIER = 0x9E3779B1;
     private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
 
-    private int[] table = new int[1 << TABLE_BITS_MIN];
+    /** The upper half of an entry has three bytes, and the lower half their position. */
+    private long[] table = new long[1 << TABLE_BITS_MIN];
     private int tableBits = TABLE_BITS_MIN;
     /** The position of the first byte of the next block. All positions in the table are lower. */
     private int base = 1;
@@ -48,6 +49,7 @@ public final class Lzf {
     private MemorySegment out = MemorySegment.NULL;
     private long at;
     private long end;
+    private int repeatDistance;
 
     /**
      * Compresses {@code length} bytes into at most {@code room} bytes from {@code outOffset} on.
@@ -72,7 +74,7 @@ public final class Lzf {
         int bits = Math.clamp(Integer.SIZE - Integer.numberOfLeadingZeros(length), TABLE_BITS_MIN, TABLE_BITS_MAX);
         if (bits > tableBits) {
             tableBits = bits;
-            table = new int[1 << bits];
+            table = new long[1 << bits];
             base = 1;
         } else if (base > Integer.MAX_VALUE - length) {
             Arrays.fill(table, 0);
@@ -81,46 +83,57 @@ public final class Lzf {
     }
 
     private boolean pack(int length) {
+        int last = length - COPY_MIN + 1;
         int literals = 0;
-        int i = 0;
-        while (i < length - COPY_MIN + 1) {
-            int candidate = remember(i);
-            int copied = candidate < 0 ? 0 : matching(candidate, i, Math.min(length - i, COPY_MAX));
-            if (copied < COPY_MIN) {
-                i++;
-                continue;
-            }
-            if (!literals(literals, i) || !copy(i - candidate, copied)) {
+        for (int i = findRepeat(0, last); i < last; i = findRepeat(literals, last)) {
+            int copied = matching(i, Math.min(length - i, COPY_MAX));
+            if (!literals(literals, i) || !copy(repeatDistance, copied)) {
                 return false;
             }
-            for (int last = Math.min(i + copied, length - COPY_MIN + 1), j = Math.max(i + 1, last - 2); j < last; j++) {
-                remember(j);
+            literals = i + copied;
+            for (int until = Math.min(literals, last), j = Math.max(i + 1, until - 2); j < until; j++) {
+                remember(j, byteAt(j) | byteAt(j + 1) << 8 | byteAt(j + 2) << 16);
             }
-            i += copied;
-            literals = i;
         }
         return literals(literals, length);
     }
 
-    /** Records the position of the three bytes at {@code i}. Returns their possible previous position, or a negative number. */
-    private int remember(int i) {
-        int three = byteAt(i) & 0xFF | (byteAt(i + 1) & 0xFF) << 8 | (byteAt(i + 2) & 0xFF) << 16;
-        int slot = three * HASH_MULTIPLIER >>> Integer.SIZE - tableBits;
-        int candidate = table[slot] - base;
-        table[slot] = base + i;
-        return i - candidate <= DISTANCE_MAX ? candidate : -1;
-    }
-
-    private byte byteAt(int i) {
-        return in.get(BYTE, start + i);
-    }
-
-    private int matching(int candidate, int i, int max) {
-        int same = 0;
-        while (same < max && byteAt(candidate + same) == byteAt(i + same)) {
-            same++;
+    /** The first position whose three bytes have occurred {@link #repeatDistance} bytes before; {@code to} if there is none. */
+    private int findRepeat(int from, int to) {
+        if (from >= to) {
+            return to;
         }
-        return same;
+        int three = byteAt(from) << 8 | byteAt(from + 1) << 16;
+        for (int i = from; i < to; i++) {
+            three = three >>> 8 | byteAt(i + 2) << 16;
+            long distance = remember(i, three);
+            // One comparison that is nearly always false: the processor cannot predict the sign of a distance to other bytes.
+            if (Long.compareUnsigned(distance, DISTANCE_MAX) <= 0 && distance <= i) {
+                repeatDistance = (int) distance;
+                return i;
+            }
+        }
+        return to;
+    }
+
+    /** Records three bytes at a position. Returns the distance to the entry that they replace, which is huge if that has other bytes. */
+    private long remember(int i, int three) {
+        int slot = three * HASH_MULTIPLIER >>> Integer.SIZE - tableBits;
+        long entry = (long) three << Integer.SIZE | base + i;
+        long distance = entry - table[slot];
+        table[slot] = entry;
+        return distance;
+    }
+
+    private int byteAt(int i) {
+        return in.get(BYTE, start + i) & 0xFF;
+    }
+
+    /** How many bytes from a position on are the same as those {@link #repeatDistance} bytes before. */
+    private int matching(int i, int max) {
+        long from = start + i;
+        long different = MemorySegment.mismatch(in, from - repeatDistance, from - repeatDistance + max, in, from, from + max);
+        return different < 0 ? max : (int) different;
     }
 
     private boolean literals(int from, int to) {
