@@ -23,9 +23,12 @@ public final class Main {
         System.exit(new ServerProcess(Main::node, System.out, System.err).run(arguments));
     }
 
-    private static Node node(Configuration configuration, NodeLog log, Shutdown shutdown) throws StartFailure {
+    /** The node of a process. Unlike a node inside another program, it warms up while it is a replica. */
+    static Node node(Configuration configuration, NodeLog log, Shutdown shutdown) throws StartFailure {
         try {
-            return new Node(configuration, log, Surroundings.MACHINE, shutdown);
+            Node node = new Node(configuration, log, Surroundings.MACHINE, shutdown);
+            new WarmUp(configuration, () -> node.replication().state().connected() && !shutdown.isRequested()).schedule();
+            return node;
         } catch (IllegalArgumentException e) {
             throw new StartFailure(e.getMessage());
         }
