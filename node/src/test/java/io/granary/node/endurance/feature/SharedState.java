@@ -7,6 +7,8 @@ import io.granary.resp.Frame;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -28,6 +30,7 @@ final class SharedState implements Feature {
     private final Progress user = new Progress("the number in the rules of a user");
     private final Progress function = new Progress("the number that a function returns");
     private final Progress setting = new Progress("the number that is a setting");
+    private final Set<Long> undecidedFunctions = ConcurrentHashMap.newKeySet();
 
     @Override
     public List<String> directives() {
@@ -72,13 +75,16 @@ final class SharedState implements Feature {
         }
     }
 
-    /** Replicas refuse this, because functions are data of their primary. */
+    /** A replica sends this to its primary. If their connection ends, the request may still run, even after the next one. */
     private void load(ClusterClient client) throws IOException {
         Pause.ms(BETWEEN_CHANGES_MS);
         String code = "#!lua name=numbers\nredis.register_function{function_name='number', callback=function() return " + function.next()
                 + " end, flags={'no-writes'}}";
-        if (client.askNode(client.anyPort(), "FUNCTION", "LOAD", "REPLACE", code).text().equals("numbers")) {
+        String reply = client.askNode(client.anyPort(), "FUNCTION", "LOAD", "REPLACE", code).text();
+        if (reply.equals("numbers")) {
             function.confirm();
+        } else if (reply.contains("may have changed or not")) {
+            undecidedFunctions.add(function.sent());
         }
     }
 
@@ -89,7 +95,10 @@ final class SharedState implements Feature {
                 .untilAsserted(() -> {
             for (int port : client.ports()) {
                 user.check(numberOfUser(client.askNode(port, "ACL", "LIST")));
-                function.check(Long.parseLong(client.askNode(port, "FCALL_RO", "number", "0").text()));
+                long returned = Long.parseLong(client.askNode(port, "FCALL_RO", "number", "0").text());
+                if (!undecidedFunctions.contains(returned)) {
+                    function.check(returned);
+                }
                 setting.check(Long.parseLong(((Frame.Array) client.askNode(port, "CONFIG", "GET", SETTING)).items().get(1).text()));
             }
             assertThat(client.ports().stream().map(port -> stateOf(client, port)).distinct()).hasSize(1);
