@@ -34,13 +34,15 @@ public final class UringHandler extends ForwardingHandler {
     /** How long the event loop waits for the kernel to close its sockets. */
     private static final long CLOSING_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
-    /** How long events may keep the tasks waiting, and tasks the events. Tasks that send what many events have gathered need some time. */
+    /** How long events may keep short tasks waiting. Tasks that send what many events have gathered need some time. */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    /** After a long task, such as the next part of a pipeline, the events get as much time as the task, up to this limit. */
+    private static final long TURN_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final ClosingEventLoops.Loop loop;
     /** The sockets for which the kernel may still report events. */
     private final Set<Socket> sockets = new HashSet<>();
-    private long tasksRanNanos = System.nanoTime();
+    private long tasksDueNanos = System.nanoTime();
     /** Whether Netty is in a turn, and must not begin another one. */
     private boolean inTurn;
     /** Null until the event loop begins to end. */
@@ -75,9 +77,11 @@ public final class UringHandler extends ForwardingHandler {
     }
 
     private void runTasksIfDue() {
-        if (ending == null && System.nanoTime() - tasksRanNanos >= TURN_NANOS) {
+        long begun = System.nanoTime();
+        if (ending == null && begun - tasksDueNanos >= 0) {
             loop.runTasks(TURN_NANOS);
-            tasksRanNanos = System.nanoTime();
+            long ended = System.nanoTime();
+            tasksDueNanos = ended + Math.clamp(ended - begun, TURN_NANOS, TURN_NANOS_MAX);
         }
     }
 

@@ -37,6 +37,8 @@ class UringHandlerTest {
     private static final int TIMEOUT_MS = 30_000;
     private static final int REQUESTS = 100;
     private static final int REQUEST_MS = 2;
+    /** After a slow task, the events get up to 20 ms. */
+    private static final int REQUESTS_BETWEEN_TASKS = 11;
     private static final byte NEW_CLIENT = 1;
 
     private final EventLoopGroup loop =
@@ -93,12 +95,34 @@ class UringHandlerTest {
     }
 
     @Test
-    void aScheduledTaskRunsAfterTheRequestInWhichItBecomesDue() throws Exception {
+    void aScheduledTaskRunsBetweenTwoRequests() throws Exception {
         Channel listener = listen(() -> loop.schedule(this::served, 1, TimeUnit.MILLISECONDS));
         try (Socket _ = send(listener, new byte[REQUESTS])) {
             listener.read();
-            assertThat(requestsBefore.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isEqualTo(1);
+            assertThat(requestsBefore.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isLessThanOrEqualTo(REQUESTS_BETWEEN_TASKS);
         }
+    }
+
+    /** The parts of a long pipeline are such tasks. */
+    @Test
+    void longTasksLeaveHalfOfTheTimeToTheRequests() throws Exception {
+        Channel listener = listen(() -> runLongTasks(REQUESTS / REQUESTS_BETWEEN_TASKS));
+        try (Socket _ = send(listener, new byte[REQUESTS])) {
+            listener.read();
+            assertThat(requestsBefore.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isGreaterThan(2 * REQUESTS / REQUESTS_BETWEEN_TASKS);
+        }
+    }
+
+    private void runLongTasks(int count) {
+        loop.schedule(() -> {
+            Thread.sleep(REQUESTS_BETWEEN_TASKS * REQUEST_MS);
+            if (count == 1) {
+                served();
+            } else {
+                runLongTasks(count - 1);
+            }
+            return null;
+        }, 0, TimeUnit.MILLISECONDS);
     }
 
     /** In a node, too, a new connection comes to its event loop as a task. */
@@ -108,7 +132,7 @@ class UringHandlerTest {
         Channel first = listen(() -> loop.execute(second::read));
         try (Socket _ = send(first, new byte[REQUESTS]); Socket _ = send(second, NEW_CLIENT)) {
             first.read();
-            assertThat(requestsBefore.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isLessThan(10);
+            assertThat(requestsBefore.get(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isLessThan(4 * REQUESTS_BETWEEN_TASKS);
         }
     }
 
@@ -119,7 +143,7 @@ class UringHandlerTest {
             listener.read();
             assertThatThrownBy(client.getInputStream()::read).as("a close with unread bytes").isInstanceOf(SocketException.class);
             assertThat(loop.awaitTermination(TIMEOUT_MS, TimeUnit.MILLISECONDS)).isTrue();
-            assertThat(requests).isLessThan(10);
+            assertThat(requests).isLessThan(2 * REQUESTS_BETWEEN_TASKS);
         }
     }
 }
