@@ -27,7 +27,7 @@ public final class Main {
     static Node node(Configuration configuration, NodeLog log, Shutdown shutdown) throws StartFailure {
         try {
             Node node = new Node(configuration, log, Surroundings.MACHINE, shutdown);
-            new WarmUp(configuration, () -> node.replication().state().connected() && !shutdown.isRequested()).schedule();
+            new WarmUp(configuration, log, () -> node.replication().state().connected() && !shutdown.isRequested()).schedule();
             return node;
         } catch (IllegalArgumentException e) {
             throw new StartFailure(e.getMessage());

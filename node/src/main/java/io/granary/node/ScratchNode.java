@@ -25,6 +25,8 @@ import java.util.stream.IntStream;
 final class ScratchNode implements AutoCloseable {
 
     private static final long READY_MS = 30_000;
+    /** Little, because the real node must not run out of address space where the system limits it. */
+    private static final long RESERVED_BYTES = 64 << 20;
 
     private final String password = new RandomNames(new SecureRandom()).get();
     private final InetSocketAddress address = freeAddress();
@@ -55,7 +57,7 @@ final class ScratchNode implements AutoCloseable {
                 // a node removes old temporary files from its folder, so this must not be a folder for data
                 "--dir", System.getProperty("java.home"));
         Surroundings nowhere = new Surroundings(Clock.SYSTEM, new NoDisk(), new NoPeers(), Surroundings.MACHINE.isPublic(), null);
-        node = new Node(configuration, NodeLog.silent(), nowhere, new Shutdown());
+        node = new Node(configuration, NodeLog.silent(), nowhere, new Shutdown(), RESERVED_BYTES);
     }
 
     private static InetSocketAddress freeAddress() throws IOException {

@@ -1,8 +1,10 @@
 package io.granary.node;
 
 import io.granary.node.config.Configuration;
+import io.granary.node.log.NodeLog;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.process.StartFailure;
+import io.granary.node.system.Machine;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
@@ -13,15 +15,18 @@ import java.util.function.BooleanSupplier;
  */
 final class WarmUp {
 
-    /** The scratch node needs a part of this. A full heap would end the real node. */
+    /** The scratch node needs a part of these. A full heap or a full container would end the real node. */
     private static final long HEAP_BYTES = 32 << 20;
+    private static final long MEMORY_BYTES = 64 << 20;
 
     private final Configuration configuration;
+    private final NodeLog log;
     private final BooleanSupplier wanted;
 
     /** @param wanted whether the node is a replica that has its data, and does not shut down */
-    WarmUp(Configuration configuration, BooleanSupplier wanted) {
+    WarmUp(Configuration configuration, NodeLog log, BooleanSupplier wanted) {
         this.configuration = configuration;
+        this.log = log;
         this.wanted = wanted;
     }
 
@@ -40,15 +45,18 @@ final class WarmUp {
                     Thread.sleep(delay.dividedBy(10));
                 }
                 Thread.sleep(delay);
-            } while (!wanted.getAsBoolean());
-            Runtime heap = Runtime.getRuntime();
-            if (heap.maxMemory() - heap.totalMemory() + heap.freeMemory() >= HEAP_BYTES) {
-                // the threads of the scratch node inherit the priority
-                ThreadPriority.BACKGROUND.take();
-                ScratchLoad.play(configuration, wanted);
-            }
-        } catch (IOException | StartFailure | InterruptedException | RuntimeException _) {
-            // The node works without the warm-up. Its first clients then wait for the compilers, as after a start.
+            } while (!wanted.getAsBoolean() || !hasRoom());
+            // the threads of the scratch node inherit the priority
+            ThreadPriority.BACKGROUND.take();
+            log.notice("Warming up the code that serves clients");
+            ScratchLoad.play(configuration, wanted);
+        } catch (IOException | StartFailure | InterruptedException | RuntimeException failure) {
+            log.warning("The warm-up has failed, so the first clients after a failover may wait longer: " + failure);
         }
+    }
+
+    private static boolean hasRoom() {
+        Runtime heap = Runtime.getRuntime();
+        return heap.maxMemory() - heap.totalMemory() + heap.freeMemory() >= HEAP_BYTES && Machine.availableBytes() >= MEMORY_BYTES;
     }
 }

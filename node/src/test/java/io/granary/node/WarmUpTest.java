@@ -87,7 +87,8 @@ final class WarmUpTest {
             assertThat(portsBeside(before)).isEmpty();
             assertThat(client.ask("INFO", "everything").text())
                     .contains("total_connections_received:1\r\n", "sync_full:0\r\n").doesNotContain("cmdstat_auth", "cmdstat_set", "db0:");
-            assertThat(log.toString(StandardCharsets.UTF_8)).doesNotContain("asks for synchronization");
+            assertThat(log.toString(StandardCharsets.UTF_8)).contains("Warming up")
+                    .doesNotContain("asks for synchronization", "warm-up has failed");
         }
     }
 
