@@ -13,6 +13,7 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
+import io.granary.slots.SlotSet;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,7 +76,17 @@ final class Claims {
         if (stored.stage() == Stage.RECLAIM) {
             open(reclaimed(stored), true, true);
         } else {
-            open(stored, false, true);
+            resume(stored, true);
+        }
+    }
+
+    /** Goes on with a claim, but not for slots that this node has lost while the claim was waiting. */
+    private void resume(OpenHandOver claim, boolean restored) {
+        SlotSet left = claim.slots().and(state.myself.slots());
+        if (left.isEmpty()) {
+            state.changedDurably();
+        } else {
+            open(new OpenHandOver(Stage.CLAIM, claim.job(), left, claim.other(), claim.epoch()), false, restored);
         }
     }
 
@@ -296,7 +307,7 @@ final class Claims {
     private void goOn() {
         HandOverRecovery.Claim next = recovery.next();
         if (next != null) {
-            open(next.open(), false, next.restored());
+            resume(next.open(), next.restored());
             return;
         }
         OpenHandOver grant = grants.open();

@@ -68,13 +68,22 @@ public final class Grants {
     }
 
     /**
-     * The grant that other nodes are told about. It is open, or this node has asked the voters about it and may open it in a
+     * The open grant if this node does not know its outcome, otherwise null. An ended grant stays open until the target's claim arrives,
+     * but cannot be revoked. A successor of the target must neither wait for it nor be asked about it, because it would give up the keys.
+     */
+    @Nullable OpenHandOver undecided() {
+        return open == null || open.stage() == Stage.ENDED ? null : open;
+    }
+
+    /**
+     * The grant that other nodes are told about. It is undecided, or this node has asked the voters about it and may open it in a
      * moment. Null if there is none.
      */
     @Nullable SlotGrant told() {
         NodeId me = state.myself.id;
-        if (open != null) {
-            return new SlotGrant(me, open.job(), open.other(), open.epoch(), open.slots());
+        OpenHandOver grant = undecided();
+        if (grant != null) {
+            return new SlotGrant(me, grant.job(), grant.other(), grant.epoch(), grant.slots());
         }
         return asking == null ? null : new SlotGrant(
                 me, asking.step.job(), asking.step.target(), asking.step.epoch(), asking.step.slots());
@@ -248,9 +257,11 @@ public final class Grants {
         }
     }
 
-    /** The target has the slots. */
+    /** The target has the slots. All nodes are told at once: a successor that inherited the grant could take them back without keys. */
     void end(OpenHandOver grant) {
         stage(grant, Stage.ENDED);
+        state.handOver.granting = told();
+        messages.broadcastPong();
     }
 
     void stage(OpenHandOver grant, Stage stage) {

@@ -92,7 +92,7 @@ public final class HandOver {
                     claims.restore(open);
                 }
                 case CLAIM -> {
-                    if (open.epoch() < state.myself.configEpoch) {
+                    if (isDoubtful(open)) {
                         doubtful.add(open);
                     } else if (claims.open() == null) {
                         claims.restore(open);
@@ -103,6 +103,15 @@ public final class HandOver {
             }
         }
         bind();
+    }
+
+    /**
+     * A doubtful claim is stored with the epoch of its grant. Release 0.1 stores an inherited claim that has its data with the epoch of the
+     * election, and this is also lower than the config epoch after a second election.
+     */
+    private boolean isDoubtful(OpenHandOver claim) {
+        return claim.epoch() < state.myself.configEpoch
+                && known.stored().stream().noneMatch(grant -> grant.job().equals(claim.job()) && grant.epoch() < claim.epoch());
     }
 
     public List<OpenHandOver> stored() {
@@ -121,7 +130,7 @@ public final class HandOver {
     }
 
     public HandOvers view() {
-        OpenHandOver granted = grants.open();
+        OpenHandOver granted = grants.undecided();
         List<HandOvers.Import> importing = imports.view();
         if (!isOpen() && importing.isEmpty()) {
             return HandOvers.NONE;

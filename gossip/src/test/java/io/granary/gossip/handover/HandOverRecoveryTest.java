@@ -11,6 +11,9 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
+import io.granary.gossip.nodesfile.NodesFile;
+import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
+import io.granary.gossip.nodesfile.NodesFile.OpenHandOver.Stage;
 import io.granary.slots.SlotSet;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -237,6 +240,102 @@ final class HandOverRecoveryTest {
         hood.pass(3000);
         assertEquals(List.of(), targetsReplica.dropped, targetsReplica.log::toString);
         assertEquals(HandOvers.NONE, targetsReplica.view.handOvers());
+        isEverywhere(targetsReplica);
+    }
+
+    /** Does what the driver of a source does with each grant in its view, if the successor of the target says no. */
+    private void settleGrants(Machine holder) {
+        for (HandOvers.Grant grant : holder.view.handOvers().grants()) {
+            assertTrue(claim(targetsReplica, holder).startsWith(HandOvers.NO_CLAIM));
+            holder.ask(new OperatorRequest.RevokeGrant(grant.job()));
+        }
+        hood.pass(3000);
+    }
+
+    @Test
+    void aSourceThatHasEndedItsGrantWithoutHearingTheClaimDoesNotAskAgain() {
+        sourcesReplica.stop();
+        hood.isolate(source);
+        assertEquals("OK", claim(target, source));
+        assertEquals("OK", source.ask(new OperatorRequest.EndGrant(JOB)));
+        assertEquals(SLOTS, source.view.handOvers().frozen());
+        source.stop();
+        targetsReplica.stop();
+        target.stop();
+        restartTargetsShardAndElectItsReplica();
+        source.start();
+        settleGrants(source);
+        assertEquals(List.of(), targetsReplica.dropped, targetsReplica.log::toString);
+        assertEquals(HandOvers.NONE, targetsReplica.view.handOvers());
+        assertEquals(HandOvers.NONE, source.view.handOvers());
+        isEverywhere(targetsReplica);
+    }
+
+    @Test
+    void theSlotsStayWithTheTargetsShardIfBothShardsFailJustAfterTheMove() {
+        assertEquals("OK", claim(target, source));
+        assertEquals("OK", source.ask(new OperatorRequest.EndGrant(JOB)));
+        source.stop();
+        hood.pass(300);
+        sourcesReplica.paused = true;
+        targetsReplica.stop();
+        target.stop();
+        restartTargetsShardAndElectItsReplica();
+        sourcesReplica.paused = false;
+        awaitElection(sourcesReplica, 0);
+        settleGrants(sourcesReplica);
+        assertEquals(List.of(), targetsReplica.dropped, targetsReplica.log::toString);
+        isEverywhere(targetsReplica);
+    }
+
+    /** Restarts a machine as if it had stored these claims. */
+    private static void restartWith(Machine machine, OpenHandOver... claims) {
+        machine.stop();
+        NodesFile file = ((NodesFile.Loaded) NodesFile.load(machine.disk, null)).file();
+        machine.disk = new NodesFile(
+                file.nodes(), file.migrating(), file.importing(), file.currentEpoch(), file.lastVoteEpoch(), file.contested(),
+                List.of(claims), file.abandoned(), file.grants(), file.arrivals(), file.newcomer())
+                .text().getBytes(StandardCharsets.ISO_8859_1);
+        machine.start();
+    }
+
+    @Test
+    void aClaimThatHasWaitedLeavesOutASlotThatWasLostMeanwhile() {
+        assertEquals("OK", claim(target, source));
+        Machine fourth = hood.machines.get(3);
+        List.of(sourcesReplica, source, fourth).forEach(Machine::stop);
+        restartWith(
+                target,
+                new OpenHandOver(Stage.CLAIM, "cd".repeat(20), SlotSet.of(5000), source.id(), epoch),
+                new OpenHandOver(Stage.CLAIM, JOB, SLOTS, source.id(), epoch));
+        assertEquals("OK", third.ask(new OperatorRequest.SetSlotNode(15, third.id().hex(), false)));
+        hood.pass(800);
+        assertEquals(third.id(), target.view.owner(15).id());
+        assertTrue(target.view.handOvers().frozen().contains(5000));
+        source.start();
+        fourth.start();
+        hood.pass(3000);
+        assertEquals(List.of(15), target.dropped);
+        assertEquals(HandOvers.NONE, target.view.handOvers());
+        assertTrue(target.view.isMine(10));
+        isEverywhere(third);
+    }
+
+    /** Release 0.1 has stored the claim with the epoch of the successor's first election, and the successor has won another one. */
+    @Test
+    void anInheritedClaimThatTheLastReleaseHasStoredIsNotDoubtful() {
+        assertEquals("OK", claim(target, source));
+        target.stop();
+        awaitElection(targetsReplica, 0);
+        long firstElection = targetsReplica.view.myself().configEpoch();
+        third.ask(new OperatorRequest.BumpEpoch());
+        hood.pass(1000);
+        targetsReplica.ask(new OperatorRequest.BumpEpoch());
+        hood.pass(1000);
+        assertTrue(targetsReplica.view.myself().configEpoch() > firstElection);
+        restartWith(targetsReplica, new OpenHandOver(Stage.CLAIM, JOB, SLOTS, source.id(), firstElection));
+        hood.pass(3000);
+        assertEquals("OK", claim(targetsReplica, source));
         isEverywhere(targetsReplica);
     }
 
