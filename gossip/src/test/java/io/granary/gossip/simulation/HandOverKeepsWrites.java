@@ -159,7 +159,13 @@ final class HandOverKeepsWrites implements Invariant {
         }
         acknowledged++;
         slot.acknowledged.removeIf(write -> write.id == id);
-        slot.acknowledged.add(new Acknowledged(id, onAll));
+        slot.acknowledged.add(new Acknowledged(id, onAll && !hasReplicaOfPredecessor(node.view())));
+    }
+
+    /** Whether a replica of the shard has missed the last failover. It lacks the writes of the new primary, and may be elected later. */
+    private static boolean hasReplicaOfPredecessor(ClusterView view) {
+        return view.nodes().stream().anyMatch(node -> node.shard().equals(view.myself().shard())
+                && node.primary() != null && !node.primary().equals(view.myself().id()));
     }
 
     /** The acknowledged writes that a node does not have. */
