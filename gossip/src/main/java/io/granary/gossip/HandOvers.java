@@ -8,11 +8,12 @@ import java.util.List;
  *
  * @param grants at most one
  * @param frozen slots of this node to which no write may begin for now: granted away, or claimed and not yet confirmed
+ * @param kept slots whose keys must stay as they are until their grant is closed, also if its outcome is known
  */
-public record HandOvers(List<Grant> grants, List<Import> imports, SlotSet frozen) {
+public record HandOvers(List<Grant> grants, List<Import> imports, SlotSet frozen, SlotSet kept) {
 
     /** Nothing changes hands. */
-    public static final HandOvers NONE = new HandOvers(List.of(), List.of(), SlotSet.EMPTY);
+    public static final HandOvers NONE = new HandOvers(List.of(), List.of(), SlotSet.EMPTY, SlotSet.EMPTY);
 
     /** The first word of an error that says that this node will never claim the slots for this job. */
     public static final String NO_CLAIM = "NOCLAIM";

@@ -138,12 +138,15 @@ public final class HandOver {
         List<HandOvers.Grant> given = granted == null
                 ? List.of()
                 : List.of(new HandOvers.Grant(granted.job(), granted.slots(), granted.other(), granted.epoch()));
-        return new HandOvers(given, importing, frozen());
+        return new HandOvers(given, importing, frozen(), granted());
+    }
+
+    private SlotSet granted() {
+        return grants.open() == null ? SlotSet.EMPTY : grants.open().slots();
     }
 
     private SlotSet frozen() {
-        SlotSet open = grants.open() == null ? SlotSet.EMPTY : grants.open().slots();
-        open = claims.open() == null ? open : open.plus(claims.open().slots());
+        SlotSet open = claims.open() == null ? granted() : granted().plus(claims.open().slots());
         return open.plus(recovery.slots()).and(state.myself.slots());
     }
 

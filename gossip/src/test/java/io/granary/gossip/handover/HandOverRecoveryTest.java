@@ -259,6 +259,7 @@ final class HandOverRecoveryTest {
         assertEquals("OK", claim(target, source));
         assertEquals("OK", source.ask(new OperatorRequest.EndGrant(JOB)));
         assertEquals(SLOTS, source.view.handOvers().frozen());
+        assertEquals(SLOTS, source.view.handOvers().kept());
         source.stop();
         targetsReplica.stop();
         target.stop();

@@ -65,7 +65,7 @@ final class LoadedSlots {
 
     /** Whether the keys belong to a slot migration. The end of the migration decides about them. */
     private static boolean changesHands(ClusterView view, int slot) {
-        return view.handOvers().grants().stream().anyMatch(grant -> grant.slots().contains(slot))
+        return view.handOvers().kept().contains(slot)
                 || view.handOvers().imports().stream().anyMatch(each -> each.slots().contains(slot));
     }
 }

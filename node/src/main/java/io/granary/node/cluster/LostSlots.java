@@ -105,7 +105,7 @@ public final class LostSlots implements AutoCloseable {
     private boolean isStillLost(int slot) {
         ClusterView now = view.get();
         return !now.myself().is(NodeFlag.REPLICA) && !keyspace.hidden().contains(slot) && !unfinished.isExpected(slot)
-                && now.handOvers().grants().stream().noneMatch(grant -> grant.slots().contains(slot));
+                && !now.handOvers().kept().contains(slot);
     }
 
     /**

@@ -60,13 +60,15 @@ final class GrantPoller {
     void settle(MigrationJob job, long epoch, @Nullable NodeConnection ready) throws InterruptedException {
         NodeConnection first = ready;
         long waitMs = RETRY_MS;
+        boolean claimed = false;
         while (!closed) {
             if (!isOpen(job)) {
-                settledByOthers(job);
+                settled(job, claimed);
                 return;
             }
             try {
                 commit(job.plan(), epoch, first);
+                claimed = true;
                 job.writesGoOn(services.clock().nanos());
                 steps.end(job.name());
                 end(job, JobState.SUCCESS, "");
@@ -93,9 +95,10 @@ final class GrantPoller {
         return steps.view().handOvers().grants().stream().anyMatch(open -> open.job().equals(job.name()));
     }
 
-    private void settledByOthers(MigrationJob job) {
+    /** @param claimed whether the target has answered yes. The grant is over then, even if its end could not be saved yet */
+    private void settled(MigrationJob job, boolean claimed) {
         NodeView owner = steps.owner(job.slots());
-        boolean moved = owner != null && owner.id().equals(job.plan().target());
+        boolean moved = claimed || owner != null && owner.id().equals(job.plan().target());
         end(job, moved ? JobState.SUCCESS : JobState.FAILED, moved ? "" : "Slots are no longer owned by myself");
     }
 
