@@ -114,7 +114,7 @@ final class AofState {
         return phase == Phase.FIRST_BASE && possible() && !condition.loading();
     }
 
-    /** No change after this offset goes to the file. The largest number unless the file is being turned off. */
+    /** No change after this offset goes to the file. The largest number unless the file was turned off while its present writer ran. */
     long end() {
         return end;
     }
@@ -182,8 +182,8 @@ final class AofState {
         if (phase != Phase.ENDING || end > offset) {
             return false;
         }
+        // the end stays, because the writer runs for another moment
         phase = Phase.OFF;
-        end = Long.MAX_VALUE;
         failure = null;
         writer = null;
         publish();
@@ -194,6 +194,9 @@ final class AofState {
     synchronized void writtenBy(LogWriter opened) {
         writer = opened;
         inBase = 0;
+        if (phase != Phase.ENDING) {
+            end = Long.MAX_VALUE;
+        }
     }
 
     /**
@@ -259,7 +262,7 @@ final class AofState {
 
     /** More of the log is in the file or on disk, or {@code appendfsync} has changed. */
     synchronized void progressed() {
-        gate.get().inFile(allowed(), end, complete() && failure == null);
+        gate.get().inFile(allowed(), phase == Phase.ENDING ? end : Long.MAX_VALUE, complete() && failure == null);
     }
 
     /** A rewrite was accepted and will begin at once, if nothing else comes first. INFO already shows it as running. */

@@ -385,8 +385,8 @@ final class LogWriter implements AutoCloseable {
     private boolean write(LogCopy now) throws IOException {
         // read this first, because a client appends its write before it begins to wait
         long waiting = waits.getAsLong();
-        // the order matters: the next file is set before the log grows beyond the start of that file
-        long to = Math.min(end.getAsLong(), log.offset());
+        // the order matters: the end and the next file are set before the log grows beyond them
+        long to = Math.min(log.offset(), end.getAsLong());
         LogCopy after = next;
         if (after != null) {
             to = Math.min(to, after.begin());

@@ -132,6 +132,20 @@ class AofStateTest {
     }
 
     @Test
+    void theEndStaysUntilTheFileHasAnotherWriter() throws IOException {
+        state("always").turnOn();
+        state.baseCompleted(base(), writer);
+        long inFile = write();
+        state.turnOff();
+        assertThat(state.ended(inFile)).isTrue();
+        assertThat(state.end()).as("the writer has not stopped yet").isEqualTo(inFile);
+
+        state.turnOn();
+        state.writtenBy(writer);
+        assertThat(state.end()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
     void aSecondEndCountsInsteadOfTheFirst() throws IOException {
         state("always").turnOn();
         state.baseCompleted(base(), writer);
