@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Netty's io_uring for an event loop that runs its tasks on time, and that can end safely.
  *
- * <p>In one turn, Netty asks the kernel for events again and again, and the tasks of the event loop wait. A client that sends without a pause
- * can make a turn last for seconds. Netty has no way to end a turn early, so this class runs the tasks between two events.
+ * <p>In one turn, Netty asks the kernel for events again and again, and the tasks of the event loop wait. A client that sends without a
+ * pause can make a turn last for seconds. Netty has no way to end a turn early, so this class runs the tasks between two events.
  *
  * <p>In Netty 4.2.18 to 4.2.21, {@code prepareToDestroy} writes to the eventfd that wakes the event loop, and lets the kernel hold back
  * later operations ({@code IOSQE_IO_DRAIN}). If it runs twice, the event loop may wait for ever. Or Netty frees a buffer that the kernel

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /**
- * An event loop whose client sends without a pause. Each byte is a slow request, and all bytes are there from the beginning. The tests count
- * these requests instead of the time. Netty alone runs about 60 of them in one turn.
+ * An event loop whose client sends without a pause. Each byte is a slow request, and all bytes are there from the beginning. The tests
+ * count these requests instead of the time. Netty alone runs about 60 of them in one turn.
  */
 @Tag("system")
 @EnabledOnOs(OS.LINUX)
@@ -83,7 +83,8 @@ class UringHandlerTest {
     private Channel listen(Runnable duringFirstRequest) {
         return new ServerBootstrap().group(loop).channel(IoUringServerSocketChannel.class).option(ChannelOption.AUTO_READ, false)
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(1))
-                .childHandler(new SlowRequests(duringFirstRequest)).bind(InetAddress.getLoopbackAddress(), 0).syncUninterruptibly().channel();
+                .childHandler(new SlowRequests(duringFirstRequest))
+                .bind(InetAddress.getLoopbackAddress(), 0).syncUninterruptibly().channel();
     }
 
     private static Socket send(Channel listener, byte... requests) throws IOException {
