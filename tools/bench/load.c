@@ -218,27 +218,39 @@ static struct connection *begin(int client, int64_t due) {
     return encode(client, request);
 }
 
-static void send_pipeline(int client) {
-    int64_t due = now();
-    for (int i = 0; i < pipeline && !ending; i++) {
-        begin(client, due);
-    }
+static void flush_client(int client) {
     for (int node = 0; node < NODES_MAX && ports[node]; node++) {
         flush(&connections[client][node]);
     }
 }
 
-/* Sends the requests that are due. Returns the nanoseconds until the next one, or a second if that has to wait for replies. */
-static int64_t send_due(int64_t start) {
-    while (!ending && unanswered < UNANSWERED_MAX) {
-        int64_t due = start + begun / rate * SECOND + begun % rate * SECOND / rate;
-        int64_t left = due - now();
-        if (left > 0) {
-            return left;
-        }
-        flush(begin(begun % clients, due));
+static void send_pipeline(int client) {
+    int64_t due = now();
+    for (int i = 0; i < pipeline && !ending; i++) {
+        begin(client, due);
     }
-    return SECOND;
+    flush_client(client);
+}
+
+static int64_t next_due(int64_t start) {
+    return start + begun / rate * SECOND + begun % rate * SECOND / rate;
+}
+
+/*
+ * Sends the requests that are due. Returns the nanoseconds until the next one, or a second if that has to wait for replies.
+ * Late requests of a connection share one system call, and those that become due meanwhile wait until the replies were read. Otherwise
+ * this program would never catch up on a busy machine, and would charge the server with its own delay.
+ */
+static int64_t send_due(int64_t start) {
+    long first = begun;
+    for (int64_t time = now(); !ending && unanswered < UNANSWERED_MAX && next_due(start) <= time; ) {
+        begin(begun % clients, next_due(start));
+    }
+    for (long request = first; request < begun && request < first + clients; request++) {
+        flush_client(request % clients);
+    }
+    int64_t left = ending || unanswered >= UNANSWERED_MAX ? SECOND : next_due(start) - now();
+    return left > 0 ? left : 0;
 }
 
 /* ---- replies ---- */
