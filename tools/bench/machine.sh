@@ -13,7 +13,7 @@ describe_machine() {
 # java_bench CLASS HEAP ARGUMENT ...: builds Granary if needed, compiles the benchmark from the sources of the tests, and replaces the
 # shell by it. FIRST is an optional command that runs the benchmark with another priority.
 java_bench() {
-    local class=$1 heap=$2 root jdk path classes peer=redis-server word previous=
+    local class=$1 heap=$2 root jdk path classes peer=valkey-server word previous=
     shift 2
     root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
     "$root/bin/granary" --version >/dev/null

@@ -67,14 +67,14 @@ def await_server(port):
 
 
 class Pair:
-    """The servers' process ids and ports by name; ends both.
+    """The servers' process ids and ports by name, the peer's first; ends both. The peer's name includes its version.
 
     peer is the command of the other server, cores what both may run on, as taskset has it.
     """
 
-    def __init__(self, first_port, *directives, peer="redis-server", cores=None):
+    def __init__(self, first_port, *directives, peer, cores=None):
         root = pathlib.Path(__file__).resolve().parents[2]
-        self.programs = {pathlib.Path(peer).name: peer, "granary": str(root / "bin/granary-server")}
+        self.programs = {version(peer): peer, "granary": str(root / "bin/granary-server")}
         self.prefix = ["taskset", "-c", cores] if cores else []
         self.ports = {name: first_port + i for i, name in enumerate(self.programs)}
         self.directives = directives

@@ -8,9 +8,9 @@ import picocli.CommandLine.Option;
 /** The two programs that a benchmark compares, as options of its command line: Granary, and the server of {@code --peer}. */
 final class Contestants {
 
-    @Option(names = "--peer", defaultValue = "redis-server", paramLabel = "COMMAND",
+    @Option(names = "--peer", defaultValue = "valkey-server", paramLabel = "COMMAND",
             description = "the server to compare with: a command that takes redis-server's arguments (default: ${DEFAULT-VALUE})")
-    private String peer = "redis-server";
+    private String peer = "valkey-server";
 
     @Option(names = "--programs", split = ",", paramLabel = "NAME",
             description = "which of the two, as the table names them (default: both)")
