@@ -31,7 +31,11 @@ java_bench() {
     path=${path%:}
     classes=$root/target/bench-classes/$class
     rm -rf "$classes"
-    "$jdk/bin/javac" -proc:none -cp "$path" -sourcepath "$root/tools/src/test/java" -d "$classes" \
+    mkdir -p "$classes"
+    # The sources use JSpecify's @Nullable, which the distribution does not ship.
+    echo 'package org.jspecify.annotations; import java.lang.annotation.*; @Target(ElementType.TYPE_USE) public @interface Nullable {}' \
+        >"$classes/Nullable.java"
+    "$jdk/bin/javac" -proc:none -cp "$path" -sourcepath "$root/tools/src/test/java" -d "$classes" "$classes/Nullable.java" \
         "$root/tools/src/test/java/io/granary/tools/trial/$class.java"
     # The load shares the cores with the nodes, so the JVM only uses its fast compiler for it.
     # shellcheck disable=SC2086
