@@ -57,7 +57,8 @@ final class FreePages {
         if (madvise == null || memset == null) {
             return;
         }
-        MemorySegment zeros = MemorySegment.ofArray(new long[Math.toIntExact(bytes / Long.BYTES)]);
+        // at the first segment of another kind of array, the JVM would discard the compiled code that uses segments
+        MemorySegment zeros = MemorySegment.ofArray(new byte[Math.toIntExact(bytes)]);
         try {
             long address = (long) memset.invokeExact(zeros, 0L, 0L);   // writes nothing, and returns the address
             long start = -address & (ALIGNMENT - 1);
