@@ -165,8 +165,12 @@
             <phase>package</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
-              <executable>java</executable>
+              <!-- Not "java": if Maven itself runs on Java 25, that would be the program on the PATH, which may be older or missing. -->
+              <executable>sh</executable>
               <arguments>
+                <argument>-c</argument>
+                <argument>exec "$("$0")/bin/java" "$@"</argument>
+                <argument>${maven.multiModuleProjectDirectory}/bin/jdk25</argument>
                 <argument>-XX:+UseSerialGC</argument>
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>-cp</argument>
