@@ -10,6 +10,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.slots.transcript.Connection;
+import io.netty.channel.uring.IoUring;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,10 +29,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica warms up on a scratch node, which no other program can use, and which leaves no trace. */
 @EnabledOnOs(OS.LINUX)
@@ -52,11 +56,12 @@ final class WarmUpTest {
     }
 
     /** The load ends with an exception if the node answers a command with an error. */
-    @Test
-    void aScratchNodeOfAClusterAnswersTheLoadAndHasOnePortWithAPassword() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"auto", "nio"})
+    void aScratchNodeOfAClusterAnswersTheLoadAndHasOnePortWithAPassword(String transport) throws Exception {
         Set<Integer> before = ports();
         AtomicInteger asked = new AtomicInteger();
-        ScratchLoad.play(Configuration.of("--cluster-enabled", "yes", "--dir", folder.toString()), () -> {
+        ScratchLoad.play(Configuration.of("--cluster-enabled", "yes", "--io-transport", transport, "--dir", folder.toString()), () -> {
             if (asked.incrementAndGet() == ROUNDS) {
                 assertThat(portsBeside(before)).singleElement().satisfies(port -> assertThatIOException()
                         .isThrownBy(() -> new ScratchClient(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), "").close())
@@ -67,6 +72,14 @@ final class WarmUpTest {
         assertThat(asked).hasValue(ROUNDS + 1);
         assertThat(portsBeside(before)).isEmpty();
         assertThat(folder).isEmptyDirectory();
+    }
+
+    /** Many containers forbid io_uring. */
+    @Test
+    @Tag("system")
+    void aScratchNodeAlsoWorksWithIoUring() throws Exception {
+        IoUring.ensureAvailability();
+        aScratchNodeOfAClusterAnswersTheLoadAndHasOnePortWithAPassword("io_uring");
     }
 
     @Test

@@ -57,13 +57,17 @@ class ShutdownTest {
                 "--port", Integer.toString(port), "--bind", "127.0.0.1", "--dir", folder.toString()));
         command.addAll(List.of(directives));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        awaitOutput(process, "Ready to accept connections tcp");
+        return process;
+    }
+
+    private static void awaitOutput(Process process, String text) throws IOException {
         BufferedReader output = process.inputReader();
         String line = output.readLine();
-        while (line != null && !line.contains("Ready to accept connections tcp")) {
+        while (line != null && !line.contains(text)) {
             line = output.readLine();
         }
         assertThat(line).isNotNull();
-        return process;
     }
 
     private static void awaitEnd(Process process) throws InterruptedException {
@@ -83,6 +87,26 @@ class ShutdownTest {
             awaitEnd(process);
         } finally {
             process.destroyForcibly();
+        }
+    }
+
+    @Test
+    void aReplicaThatWarmsUpEndsAndSavesOnlyItsOwnKeys() throws IOException, InterruptedException {
+        int port = NodePorts.next();
+        try (TestNode primary = TestNode.start("--repl-diskless-sync-delay", "0"); Wire writer = Wire.to(primary)) {
+            assertThat(writer.ask("SET", "a", "1")).isEqualTo("OK");
+            Process process = start(port, "--replicaof", "127.0.0.1", Integer.toString(primary.port()), "--replica-warmup-delay", "1");
+            try (Wire client = Wire.to(port)) {
+                awaitOutput(process, "Warming up");
+                client.request("SHUTDOWN", "SAVE");
+                awaitEnd(process);
+            } finally {
+                process.destroyForcibly();
+            }
+        }
+        try (TestNode restarted = TestNode.start("--dir", folder.toString()); Wire client = Wire.to(restarted)) {
+            assertThat(client.ask("DBSIZE")).isEqualTo("(integer) 1");
+            assertThat(client.ask("GET", "a")).isEqualTo("\"1\"");
         }
     }
 
