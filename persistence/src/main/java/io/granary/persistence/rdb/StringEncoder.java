@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  * Writes lengths and strings like Redis. Text of a 32-bit integer is written as an integer. A string of more than 20 bytes is
  * compressed if this saves at least four bytes. Any other string is written unchanged. Source: rdbSaveRawString in Redis's
  * rdb.c.
+ *
+ * <p>Tokens and encrypted values never become smaller, and the attempt takes a third of the time of a snapshot. So after a long series of
+ * short strings without a gain, the encoder tries only a sample of them, until one becomes smaller again. It tries each longer string.
  */
 final class StringEncoder {
 
@@ -24,6 +27,11 @@ final class StringEncoder {
     private static final int SAVING_MIN = 4;
     private static final int PACKED_HEAD_BYTES_MAX = 1 + 2 * LENGTH_BYTES_MAX;
 
+    private static final int SHORT_BYTES_MAX = 256;
+    private static final int SERIES = 1024;
+    /** A prime, so that the sample has both keys and values if they alternate. */
+    private static final int SAMPLE_EVERY = 17;
+
     private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
     private static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -32,6 +40,8 @@ final class StringEncoder {
 
     /** Null if strings are not compressed. */
     private final @Nullable Lzf lzf;
+    /** The short strings since the last one that became smaller. */
+    private long withoutGain;
 
     /** @param pack whether to compress long strings ({@code rdbcompression}) */
     StringEncoder(boolean pack) {
@@ -68,7 +78,12 @@ final class StringEncoder {
             }
         }
         if (lzf != null && length >= PACKED_BYTES_MIN && length <= RdbFormat.STRING_BYTES_MAX) {
-            long behind = writePacked(lzf, bytes, offset, (int) length, out, at);
+            boolean isShort = length <= SHORT_BYTES_MAX;
+            boolean tries = !isShort || withoutGain < SERIES || withoutGain % SAMPLE_EVERY == 0;
+            long behind = tries ? writePacked(lzf, bytes, offset, (int) length, out, at) : at;
+            if (isShort) {
+                withoutGain = behind > at ? 0 : withoutGain + 1;
+            }
             if (behind > at) {
                 return behind;
             }
