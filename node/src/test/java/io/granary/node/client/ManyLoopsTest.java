@@ -60,7 +60,7 @@ class ManyLoopsTest {
     private static final long ROUND_NANOS = 400_000_000L;
     private static final int BACKLOG_BYTES = 1 << 20;
     private static final int[] LOOPS = {2, 4, 8, 16};
-    /** The CPU time of the kernel for a request at pipeline 16, from the section "GET and SET" of docs/reference/benchmarks.md: half of 750 ns. */
+    /** The CPU time of the kernel for a request at pipeline 16, while the machine of the benchmarks is at its fastest. */
     private static final double KERNEL_NANOS = 375;
     private static final int SET_BYTES = 121;
     /** With 16 event loops. docs/reference/benchmarks.md has the usual figure, which is higher. */
