@@ -22,7 +22,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -77,9 +77,16 @@ final class WarmUpTest {
     /** Many containers forbid io_uring. */
     @Test
     @Tag("system")
-    void aScratchNodeAlsoWorksWithIoUring() throws Exception {
+    void aScratchNodeUsesIoUringIfTheRealNodeDoes() throws Exception {
         IoUring.ensureAvailability();
-        aScratchNodeOfAClusterAnswersTheLoadAndHasOnePortWithAPassword("io_uring");
+        String ring = "anon_inode:[io_uring]";
+        int before = Collections.frequency(openFiles(), ring);
+        AtomicInteger asked = new AtomicInteger();
+        ScratchLoad.play(Configuration.of("--io-transport", "io_uring"), () -> {
+            assertThat(Collections.frequency(openFiles(), ring)).isGreaterThan(before);
+            return asked.incrementAndGet() <= ROUNDS;
+        });
+        assertThat(asked).hasValue(ROUNDS + 1);
     }
 
     @Test
@@ -124,10 +131,8 @@ final class WarmUpTest {
         return ports().stream().filter(port -> !known.contains(port)).toList();
     }
 
-    /** The TCP ports on which this process listens. */
-    private static Set<Integer> ports() {
-        Set<String> open = new HashSet<>();
-        List<String> sockets = new ArrayList<>();
+    private static List<String> openFiles() {
+        List<String> open = new ArrayList<>();
         try (Stream<Path> files = Files.list(Path.of("/proc/self/fd"))) {
             for (Path file : files.toList()) {
                 try {
@@ -136,6 +141,17 @@ final class WarmUpTest {
                     // closed meanwhile
                 }
             }
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+        return open;
+    }
+
+    /** The TCP ports on which this process listens. */
+    private static Set<Integer> ports() {
+        List<String> open = openFiles();
+        List<String> sockets = new ArrayList<>();
+        try {
             for (Path table : List.of(Path.of("/proc/self/net/tcp"), Path.of("/proc/self/net/tcp6"))) {
                 sockets.addAll(Files.exists(table) ? Files.readAllLines(table) : List.of());
             }

@@ -57,6 +57,8 @@ class ShutdownTest {
                 "--port", Integer.toString(port), "--bind", "127.0.0.1", "--dir", folder.toString()));
         command.addAll(List.of(directives));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        // the timeout of a test does not end its wait for output
+        var _ = process.onExit().orTimeout(60, TimeUnit.SECONDS).exceptionally(_ -> process.destroyForcibly());
         awaitOutput(process, "Ready to accept connections tcp");
         return process;
     }
@@ -91,7 +93,7 @@ class ShutdownTest {
     }
 
     @Test
-    void aReplicaThatWarmsUpEndsAndSavesOnlyItsOwnKeys() throws IOException, InterruptedException {
+    void aReplicaSavesAndEndsAlthoughItsWarmUpHasBegun() throws IOException, InterruptedException {
         int port = NodePorts.next();
         try (TestNode primary = TestNode.start("--repl-diskless-sync-delay", "0"); Wire writer = Wire.to(primary)) {
             assertThat(writer.ask("SET", "a", "1")).isEqualTo("OK");
