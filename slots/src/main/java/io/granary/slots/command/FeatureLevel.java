@@ -17,7 +17,9 @@ public enum FeatureLevel {
     /** The fourth release, the last one with the version 0.1.0. */
     RELEASE_4(16),
     /** Version 0.2.0. */
-    RELEASE_5(17);
+    RELEASE_5(17),
+    /** Version 0.3.0. */
+    RELEASE_6(18);
 
     private static final FeatureLevel[] ALL = values();
 
