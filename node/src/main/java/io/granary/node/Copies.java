@@ -65,7 +65,7 @@ record Copies(
             replicas.acknowledgements().acknowledged();
             replication.onDiskChanged();
         });
-        replication.onDisk(() -> appendOnlyFile.enabled() ? appendOnlyFile.syncedOffset() : -1);
+        replication.onDisk(() -> appendOnlyFile.enabled() ? appendOnlyFile.syncedOffset() : -1, appendOnlyFile::syncsEachWrite);
         replication.dataset().onHistoryChange(replicas::disconnectAll);
         replication.dataset().onReplaced(persistence.saves()::replaced);
         replication.dataset().onReplaced(clients.tracking()::flushed);

@@ -47,8 +47,8 @@ final class AofState {
         /** No: an operator has just enabled the file, and clients must not wait for so long. */
         NOTHING,
         /**
-         * With {@code appendfsync always}: the data of a replica were replaced, and then it has become a primary. Without this
-         * option, an acknowledged write may be lost with its primary.
+         * With {@code appendfsync always}: a replica has started without files, or its data were replaced. Without this option, an
+         * acknowledged write may be lost with its primary.
          */
         SYNCED_WRITES,
         /** Always: the files contained all data until the disk has lost something. */
@@ -67,7 +67,7 @@ final class AofState {
     /** The phase before ENDING. */
     private Phase before = Phase.OFF;
     private volatile long end = Long.MAX_VALUE;
-    private Owed owed = Owed.NOTHING;
+    private Owed owed;
     private volatile @Nullable String failure;
     private volatile Rewrite rewrite = Rewrite.NONE;
     private @Nullable LogWriter writer;
@@ -83,6 +83,7 @@ final class AofState {
         this.condition = condition;
         this.gate = gate;
         phase = settings.enabled() ? Phase.FIRST_BASE : Phase.OFF;
+        owed = settings.enabled() ? Owed.SYNCED_WRITES : Owed.NOTHING;
     }
 
     // ---- what is asked ----
@@ -127,6 +128,11 @@ final class AofState {
     /** The offset of the last byte of the replication log that is on disk; 0 while the files do not contain all data. */
     synchronized long syncedOffset() {
         return phase == Phase.ON ? reached(true) : 0;
+    }
+
+    /** Whether a write is safe on this node only when it is on disk. */
+    synchronized boolean syncsEachWrite() {
+        return settings.sync() == AofSettings.Sync.ALWAYS && (phase == Phase.ON || phase == Phase.FIRST_BASE && owed != Owed.NOTHING);
     }
 
     /** Why the file cannot be written, on one line; empty if it can. */

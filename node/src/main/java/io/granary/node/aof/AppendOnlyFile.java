@@ -339,6 +339,11 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         return state.syncedOffset();
     }
 
+    /** Whether a write is safe on this node only when it is on disk: {@code appendfsync always}. */
+    public boolean syncsEachWrite() {
+        return state.syncsEachWrite();
+    }
+
     /** Whether all data up to an offset of the replication log are on disk. */
     boolean isOnDisk(long offset) {
         return state.isOnDisk(offset);

@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterReplication implements ReplicationOrders, SlotReplicas, AutoCloseable {
 
     private static final String FROZEN = "frozen by the cluster";
+    private static final long POLL_NANOS = 200_000;
 
     private final Replication replication;
     private final Replicas replicas;
@@ -183,9 +185,26 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
                     // replies to the last writes wait for it
                     replicas.acknowledgements().askLast();
                 }
-                told.accept(replication.offset());
+                long end = replication.offset();
+                if (awaitDisksOfReplicas(end)) {
+                    told.accept(end);
+                }
             }
         });
+    }
+
+    /**
+     * A successor that has the whole log confirms the last writes, although it may have them only in memory. So it must not take over
+     * before the write quorum has them on disk. Returns false if the pause ends first.
+     */
+    private boolean awaitDisksOfReplicas(long end) {
+        while (replicas.quorum().awaitsDisks(end)) {
+            if (!condition.delays().paused(PausePurpose.FAILOVER) || roles.isShutdown()) {
+                return false;
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+        return true;
     }
 
     /**

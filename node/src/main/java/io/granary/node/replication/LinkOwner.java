@@ -47,6 +47,9 @@ interface LinkOwner {
     /** The offset of the last byte that is on disk; -1 without an append-only file. From any thread. */
     long offsetOnDisk();
 
+    /** Whether a write is safe on this node only when it is on disk: {@code appendfsync always}. From any thread. */
+    boolean syncsEachWrite();
+
     /** A unit of the stream (a command or a transaction) was applied. The locks of its slots are still held. */
     void applied(MemorySegment bytes, long from, long length, int database);
 

@@ -194,7 +194,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
     /** More of the replication log is on disk. If the primary has asked for that, it gets an acknowledgement. From any thread. */
     void synced() {
         PrimaryStream now = stream;
-        if (now != null && now.hasSyncedWhatWasAsked()) {
+        if (now != null && now.hasNewsOfDisk()) {
             channel().eventLoop().execute(() -> {
                 if (stage == Stage.STREAM) {
                     now.acknowledge();

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The replication stream after the first sync. Applies its bytes on the connection's event loop, and sends acknowledgements to the
  * primary.
+ *
+ * <p>An acknowledgement is {@code REPLCONF ACK applied [FACK synced [FSYNC always]]}. With the last two words, the write quorum of the
+ * primary counts the synced offset instead of the applied one. Other servers and release 0.2 ignore them.
  */
 final class PrimaryStream implements StreamFollower, AutoCloseable {
 
@@ -25,8 +28,11 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     private final PrimarySession session;
     /** Whether the primary has sent REPLCONF GETACK. */
     private boolean asked;
-    /** The offset at the last REPLCONF GETACK if it was not on disk then; 0 if nothing is awaited. */
-    private volatile long awaitedOnDisk;
+    /** The offset at the last REPLCONF GETACK. */
+    private volatile long askedOffset;
+    /** What the last acknowledgement has said about the disk, as the next field. */
+    private volatile long toldOnDisk;
+    private volatile boolean toldAlways;
 
     PrimaryStream(PrimaryLink link, LinkOwner owner, PrimaryConnector connector, Channel channel) {
         this.link = link;
@@ -46,9 +52,9 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
         } finally {
             if (asked) {
                 asked = false;
+                // in this order: a sync that the acknowledgement misses must find the question
+                askedOffset = owner.offset();
                 acknowledge();
-                long offset = owner.offset();
-                awaitedOnDisk = owner.offsetOnDisk() < offset ? offset : 0;
             }
             owner.appliedSome();
         }
@@ -57,19 +63,23 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     /** Sends the applied offset and the offset on disk to the primary. */
     void acknowledge() {
         String offset = Long.toString(owner.offset());
+        boolean always = owner.syncsEachWrite();
         long onDisk = owner.offsetOnDisk();
+        toldAlways = always;
+        toldOnDisk = onDisk;
         byte[] request = onDisk < 0 ? RequestEncoder.encode("REPLCONF", "ACK", offset)
+                : always ? RequestEncoder.encode("REPLCONF", "ACK", offset, "FACK", Long.toString(onDisk), "FSYNC", "always")
                 : RequestEncoder.encode("REPLCONF", "ACK", offset, "FACK", Long.toString(onDisk));
         channel.writeAndFlush(Unpooled.wrappedBuffer(request), channel.voidPromise());
     }
 
-    /** Whether the offset that the primary has asked for is now on disk. Returns true only once. From any thread. */
-    boolean hasSyncedWhatWasAsked() {
-        boolean synced = awaitedOnDisk > 0 && owner.offsetOnDisk() >= awaitedOnDisk;
-        if (synced) {
-            awaitedOnDisk = 0;
-        }
-        return synced;
+    /**
+     * Whether the primary may wait for the disk, and another acknowledgement would tell it more. Each sync counts, also one that ends
+     * before the last question: under load, a slow disk never reaches that. From any thread.
+     */
+    boolean hasNewsOfDisk() {
+        long told = toldOnDisk;
+        return told < askedOffset && (owner.offsetOnDisk() > told || toldAlways && !owner.syncsEachWrite());
     }
 
     @Override

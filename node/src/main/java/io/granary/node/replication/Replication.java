@@ -24,6 +24,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -61,6 +62,7 @@ public final class Replication implements AutoCloseable {
     private volatile ReplicationState state = ReplicationState.LEADING;
     private volatile @Nullable ReplicationClient following;
     private LongSupplier onDisk = () -> -1;
+    private BooleanSupplier syncsEachWrite = () -> false;
     /** Complete when all links to earlier primaries have ended. */
     @GuardedBy("this")
     private CompletableFuture<Void> before = CompletableFuture.completedFuture(null);
@@ -121,9 +123,17 @@ public final class Replication implements AutoCloseable {
         return onDisk.getAsLong();
     }
 
-    /** @param offset of the last byte that is on disk; -1 without an append-only file */
-    public void onDisk(LongSupplier offset) {
+    boolean syncsEachWrite() {
+        return syncsEachWrite.getAsBoolean();
+    }
+
+    /**
+     * @param offset of the last byte that is on disk; -1 without an append-only file
+     * @param always whether a write is safe on this node only when it is on disk
+     */
+    public void onDisk(LongSupplier offset, BooleanSupplier always) {
         onDisk = offset;
+        syncsEachWrite = always;
     }
 
     /** More of the log is on disk. From any thread. */

@@ -355,6 +355,11 @@ final class ReplicationClient implements LinkOwner {
         return replication.offsetOnDisk();
     }
 
+    @Override
+    public boolean syncsEachWrite() {
+        return replication.syncsEachWrite();
+    }
+
     /** More of the replication log is on disk. From any thread. */
     void synced() {
         PrimaryLink open = link;

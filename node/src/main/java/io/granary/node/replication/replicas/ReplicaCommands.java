@@ -237,8 +237,9 @@ public final class ReplicaCommands {
     private static void acknowledge(NodeCall call, int argument) {
         if (call.session().follower() instanceof ReplicaLink link) {
             boolean fsynced = call.argc() > argument + 2 && call.is(argument + 1, "FACK");
+            boolean always = fsynced && call.argc() > argument + 4 && call.is(argument + 3, "FSYNC") && call.is(argument + 4, "ALWAYS");
             try {
-                link.acknowledge(call.integerArg(argument), fsynced ? call.integerArg(argument + 2) : 0);
+                link.acknowledge(call.integerArg(argument), fsynced ? call.integerArg(argument + 2) : 0, always);
             } catch (CommandException _) {
                 // an invalid number is ignored
             }

@@ -75,6 +75,8 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     private volatile boolean acknowledged;
     private volatile boolean loading;
     private volatile long fsyncedOffset;
+    private volatile boolean syncsEachWrite;
+    private volatile long safeOffset;
     private volatile long heardNanos;
     private volatile long overSoftLimitSince;
     /** Since when the replica has been in sync. Only for {@link #inStepNanos}. */
@@ -174,8 +176,18 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         return fsyncedOffset;
     }
 
-    @Override
-    public WriteQuorum.@Nullable Follower identity() {
+    /** Whether a write is safe at the replica only when it is on its disk, as the last acknowledgement has said. */
+    boolean syncsEachWrite() {
+        return syncsEachWrite;
+    }
+
+    /** The offset up to which the log is as safe at the replica as its {@code appendfsync} demands. */
+    long safeOffset() {
+        return safeOffset;
+    }
+
+    /** The node ID of the replica and its session; null if it has not told them. */
+    WriteQuorum.@Nullable Follower identity() {
         return terms.identity();
     }
 
@@ -432,10 +444,16 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         replicas.changed();
     }
 
-    /** The replica has acknowledged an offset. Called on its event loop. */
-    void acknowledge(long offset, long fsynced) {
+    /**
+     * The replica has acknowledged an offset. Called on its event loop.
+     *
+     * @param always whether a write is safe at the replica only when it is on its disk
+     */
+    void acknowledge(long offset, long fsynced, boolean always) {
         ackedOffset = Math.max(ackedOffset, offset);
         fsyncedOffset = Math.max(fsyncedOffset, fsynced);
+        safeOffset = Math.max(safeOffset, always ? fsynced : offset);
+        syncsEachWrite = always;
         acknowledged = true;
         loading = false;
         if (phase == Phase.ONLINE) {

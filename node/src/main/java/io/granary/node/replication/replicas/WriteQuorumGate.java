@@ -15,6 +15,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.system.Clock;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tells the reply gate the offset up to which enough replicas have the log ({@link WriteQuorum}), while this node is a primary with
  * {@code cluster-write-quorum}. If the replicas make no progress, writes are refused.
+ *
+ * <p>A replica with {@code appendfsync always} has a write when the write is on its disk. Each replica says in its acknowledgements
+ * whether this applies to it, so no reply waits for a sync that the replica does not make.
  */
 public final class WriteQuorumGate implements WriteQuorum.Surroundings {
 
@@ -31,7 +35,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
 
     private final Supplier<@Nullable ClusterView> view;
     private final Supplier<@Nullable CountedReplicas> before;
-    private final Supplier<ReplicaProgress[]> replicas;
+    private final Supplier<ReplicaLink[]> replicas;
     private final StreamRequests stream;
     private final QuorumQuestions questions;
     private final ReplicationLog history;
@@ -65,7 +69,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
      */
     WriteQuorumGate(
             Supplier<@Nullable ClusterView> view, Supplier<@Nullable CountedReplicas> before,
-            Supplier<ReplicaProgress[]> replicas, StreamRequests stream, QuorumQuestions questions,
+            Supplier<ReplicaLink[]> replicas, StreamRequests stream, QuorumQuestions questions,
             ReplicationLog history, NodeCondition condition, Supplier<ReplyGate> gate, GoodReplicas good,
             EndedProcesses ended, Clock clock, NodeLog log, Configuration configuration) {
         this.view = view;
@@ -118,6 +122,14 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     boolean isStuck() {
         synchronized (quorum) {
             return active && stuck;
+        }
+    }
+
+    /** Whether replies to writes up to an offset wait for the quorum, and a connected replica has yet to sync these writes. */
+    public boolean awaitsDisks(long offset) {
+        synchronized (quorum) {
+            return active && quorum.reached() < offset
+                    && Arrays.stream(replicas.get()).anyMatch(each -> each.syncsEachWrite() && each.safeOffset() < offset);
         }
     }
 
@@ -216,7 +228,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     @Override
     public List<WriteQuorum.Follower> followers() {
         List<WriteQuorum.Follower> followers = new ArrayList<>();
-        for (ReplicaProgress each : replicas.get()) {
+        for (ReplicaLink each : replicas.get()) {
             WriteQuorum.Follower identity = each.identity();
             if (identity != null && each.isOnline()) {
                 ended.connected(identity.node());
@@ -228,10 +240,10 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
 
     @Override
     public long acknowledged(NodeId replica) {
-        for (ReplicaProgress each : replicas.get()) {
+        for (ReplicaLink each : replicas.get()) {
             WriteQuorum.Follower identity = each.identity();
             if (identity != null && identity.node().equals(replica) && each.isOnline()) {
-                return each.ackedOffset();
+                return each.safeOffset();
             }
         }
         return 0;

@@ -1,0 +1,182 @@
+package io.granary.node.endurance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.conformance.Wire;
+import io.granary.node.embedded.ClusterPlan;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import io.granary.persistence.disk.Disk;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+
+/** With {@code appendfsync always}, the write quorum counts what a replica has on disk. Slot 3300 has the tag {b}. */
+class QuorumOnDiskTest {
+
+    private static final int SYNC_MS = 300;
+    /** The clocks of the nodes drift. */
+    private static final long SYNC_MS_LEAST = SYNC_MS * 9 / 10;
+
+    private final SimulatedMachines machines = new SimulatedMachines();
+    /** The disks of the incremental files. The other files have their own, so that a slow one here delays no election. */
+    private final Map<Integer, TrialDisk> disks = new TreeMap<>();
+    private final Map<Integer, TrialDisk> otherDisks = new TreeMap<>();
+    private EmbeddedCluster cluster;
+    private EmbeddedNode primary;
+    private EmbeddedNode replica;
+    private Wire client;
+
+    @BeforeEach
+    void start() {
+        cluster = machines.start(ClusterPlan.of(2, 1, "--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority",
+                "--cluster-node-timeout", "3000", "--logfile", "log"), this::disk);
+        primary = node(3300, 0);
+        replica = node(3300, 1);
+        client = Wire.to(primary.port());
+        awaitCounted(primary, 1);
+        awaitCounted(node(16000, 0), 1);
+        assertThat(client.ask("SET", "{b}", "0")).isEqualTo("OK");
+    }
+
+    @AfterEach
+    void stop() {
+        client.close();
+        cluster.close();
+    }
+
+    @Simulated
+    void aReplicaThatTakesOverAfterALossOfPowerHasTheLastWrite() throws IOException {
+        disks.get(replica.port()).syncMs(SYNC_MS);
+        assertThat(client.ask("SET", "{b}", "last")).isEqualTo("OK");
+        for (EmbeddedNode node : List.of(replica, primary)) {
+            machines.kill(node, disks.get(node.port()), true);
+            disks.get(node.port()).losePower(ThreadLocalRandom.current());
+        }
+
+        disks.get(replica.port()).turnOn();
+        machines.start(replica);
+        assertThat(TrialCluster.ask(replica.port(), "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+        await().untilAsserted(() -> assertThat(TrialCluster.ask(replica.port(), "GET", "{b}")).isEqualTo("last"));
+    }
+
+    @Simulated
+    void aReplyWaitsForTheDiskOfTheReplicaAndNoLonger() {
+        disks.get(replica.port()).syncMs(SYNC_MS);
+        Thread others = Thread.startVirtualThread(this::writeWithoutWaiting);
+        for (int i = 0; i < 5; i++) {
+            // a write may just miss a sync
+            assertThat(msOfWrite()).isBetween(SYNC_MS_LEAST, 2L * SYNC_MS + 50);
+        }
+        await().until(() -> !others.isAlive());
+    }
+
+    @Simulated
+    void theSettingsOfTheReplicaDecide() {
+        disks.get(replica.port()).syncMs(SYNC_MS);
+        configure(primary, "appendfsync", "no");
+        configure(replica, "appendfsync", "always");
+        assertThat(msOfWrite()).isGreaterThan(SYNC_MS_LEAST);
+
+        for (List<String> weaker : List.of(List.of("appendfsync", "no"), List.of("appendfsync", "everysec"), List.of("appendonly", "no"))) {
+            configure(replica, "appendfsync", "always");
+            configure(replica, weaker.getFirst(), weaker.getLast());
+            assertThat(msOfWrite()).as("with %s", weaker).isLessThan(SYNC_MS_LEAST);
+        }
+    }
+
+    @Simulated
+    void aReplicaWithAFullDiskConfirmsNoWrite() {
+        disks.get(replica.port()).full(true);
+        assertThat(client.ask("SET", "{b}", "1")).startsWith("(error) UNCONFIRMED");
+        assertThat(client.ask("SET", "{b}", "2")).startsWith("(error) NOREPLICAS");
+
+        disks.get(replica.port()).full(false);
+        await().until(() -> client.ask("SET", "{b}", "3").equals("OK"));
+    }
+
+    @Simulated
+    void aNewReplicaCountsWhenItsFileHasAllData() {
+        EmbeddedNode added = node(16000, 1);
+        otherDisks.get(added.port()).syncMs(SYNC_MS);
+        assertThat(TrialCluster.ask(added.port(), "CLUSTER", "REPLICATE", primary.id().hex())).isEqualTo("OK");
+        await().until(() -> TrialCluster.ask(added.port(), "CLUSTER", "COUNTKEYSINSLOT", "3300").equals("1"));
+        Pause.ms(SYNC_MS);
+        assertThat(client.ask("INFO", "replication")).contains("connected_slaves:2", "write_quorum_replicas:1");
+        assertThat(client.ask("SET", "{b}", "1")).isEqualTo("OK");
+        awaitCounted(primary, 2);
+    }
+
+    @Simulated
+    void aPlannedFailoverConfirmsNoWriteBeforeTheSuccessorHasItOnDisk() {
+        disks.get(replica.port()).syncMs(SYNC_MS);
+        Thread.startVirtualThread(() -> {
+            Pause.ms(20);
+            TrialCluster.ask(replica.port(), "CLUSTER", "FAILOVER");
+        });
+        assertThat(msOfWrite()).isGreaterThan(SYNC_MS_LEAST);
+        await().until(() -> replica.view().isMine(3300));
+    }
+
+    @Simulated
+    void theTargetOfAMoveTakesTheSlotWhenItsReplicaHasTheKeysOnDisk() {
+        EmbeddedNode target = node(16000, 0);
+        TrialDisk ofReplica = disks.get(node(16000, 1).port());
+        ofReplica.full(true);
+        assertThat(client.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.id().hex())).isEqualTo("OK");
+        Pause.ms(500);
+        assertThat(primary.view().isMine(3300)).isTrue();
+
+        ofReplica.full(false);
+        await().until(() -> target.view().isMine(3300));
+    }
+
+    private Disk disk(int port) {
+        Disk ofIncrements = disks.computeIfAbsent(port, _ -> new TrialDisk());
+        Disk ofOthers = otherDisks.computeIfAbsent(port, _ -> new TrialDisk());
+        return (Disk) Proxy.newProxyInstance(Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, (_, method, arguments) -> {
+            try {
+                return method.invoke(method.getName().equals("append") ? ofIncrements : ofOthers, arguments);
+            } catch (InvocationTargetException failure) {
+                throw failure.getCause();
+            }
+        });
+    }
+
+    private EmbeddedNode node(int slot, int rank) {
+        int port = new Shards(cluster).ofSlot(slot).get(rank);
+        return cluster.nodes().stream().filter(node -> node.port() == port).findFirst().orElseThrow();
+    }
+
+    private static void awaitCounted(EmbeddedNode primary, int replicas) {
+        await().until(() -> TrialCluster.ask(primary.port(), "INFO", "replication").contains("write_quorum_replicas:" + replicas));
+    }
+
+    private static void configure(EmbeddedNode node, String directive, String value) {
+        assertThat(TrialCluster.ask(node.port(), "CONFIG", "SET", directive, value)).isEqualTo("OK");
+    }
+
+    private long msOfWrite() {
+        long begun = System.nanoTime();
+        assertThat(client.ask("SET", "{b}", "1")).isEqualTo("OK");
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
+    }
+
+    /** Lets the primary ask its replica for new offsets faster than the disk of the replica reaches them. */
+    private void writeWithoutWaiting() {
+        for (int i = 0; i < 60; i++) {
+            Thread.startVirtualThread(() -> TrialCluster.ask(primary.port(), "INCR", "{b}others"));
+            Pause.ms(50);
+        }
+    }
+}
