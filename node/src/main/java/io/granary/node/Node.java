@@ -30,6 +30,7 @@ import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.pubsub.KeyspaceNotifications;
 import io.granary.node.replication.Replication;
+import io.granary.node.standalone.PassedClients;
 import io.granary.node.standalone.StandaloneCommands;
 import io.granary.node.standalone.StandaloneEntrance;
 import io.granary.node.standalone.StandaloneServers;
@@ -106,10 +107,11 @@ public final class Node implements Server {
                 server -> new StandaloneSessions(
                         server, this::loops, clients.registry(), clients.scripting()::write,
                         () -> clients.channels().of(server).clientCame(base.clock().unixMs()), base.faults()));
+        PassedClients passed = new PassedClients(peers::view, configuration.number("cluster-node-timeout")::value, base.clock());
         Parts parts = new Parts(
                 base, storage, clients, peers, copies, moves, features,
                 new SlotStatsCommand(peers.cluster(), storage.keyspace(), () -> observability().slotStatistics()),
-                new StandaloneCommands(standalone, sessions), new SlowLog(), new ObservedCalls(configuration),
+                new StandaloneCommands(standalone, sessions, passed), new SlowLog(), new ObservedCalls(configuration),
                 new LatencyEvents());
         commands = new NodeCommands(parts, this::observability, follower -> files().client(follower));
         BlockedRequests blocked = new BlockedRequests();
@@ -124,7 +126,7 @@ public final class Node implements Server {
 
         List<StandaloneEntrance> entrances = eachStandaloneServer(server -> new StandaloneEntrance(
                 server, standalone, sessions.get(server), loops, peers.nodes(), commands.table(), base.clock(), base.names(), configuration));
-        connectCluster(standalone, blocked, entrances);
+        connectCluster(standalone, blocked, entrances, passed);
         files = new NodeFiles(parts, dispatchers, loops);
         ending = new ShutdownSequence(parts, () -> sessions.stream().anyMatch(StandaloneSessions::hasClients));
         observability = new Observability(parts, services, loops, ending, commands.table(), entrances);
@@ -165,7 +167,8 @@ public final class Node implements Server {
     }
 
     /** Connects the cluster with the parts that react when slots, owners or the primary change. */
-    private void connectCluster(StandaloneServers standalone, BlockedRequests blocked, List<StandaloneEntrance> entrances) {
+    private void connectCluster(
+            StandaloneServers standalone, BlockedRequests blocked, List<StandaloneEntrance> entrances, PassedClients passed) {
         Cluster cluster = peers.cluster();
         Runnable lookForStandaloneOwners = () -> {
             standalone.look();
@@ -187,7 +190,11 @@ public final class Node implements Server {
             features.forEach(NodeFeature::servesLess);
             lookForStandaloneOwners.run();
         });
-        cluster.onRestart(node -> entrances.forEach(entrance -> entrance.restarted(node)));
+        cluster.onRestart(node -> {
+            entrances.forEach(entrance -> entrance.restarted(node));
+            passed.restarted(node);
+        });
+        loops.every(1000, passed::closeThoseOfSilentNodes);
         copies.replication().onFollow(() -> {
             blocked.followed();
             features.forEach(NodeFeature::servesLess);

@@ -1,5 +1,6 @@
 package io.granary.node.standalone;
 
+import io.granary.gossip.NodeId;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
@@ -16,13 +17,26 @@ import org.jspecify.annotations.Nullable;
  */
 final class EndMark {
 
+    /** The longest mark that owners accept. */
+    static final int BYTES_MAX = 64;
+
     private final byte[] mark;
     /** How many bytes at the beginning of the mark have arrived, and are not passed on yet. */
     private int held;
 
-    /** A new mark with a random word of letters and digits. */
-    static EndMark with(String word) {
-        return new EndMark("r" + word);
+    /**
+     * A new mark. It ends with the ID of the node that passes the client on: an owner of release 0.2 would refuse that as a further argument.
+     *
+     * @param word at least 23 random letters and digits
+     */
+    static EndMark with(String word, NodeId node) {
+        return new EndMark("r" + word.substring(0, BYTES_MAX - 1 - NodeId.LENGTH) + node.hex());
+    }
+
+    /** The node that has made a mark; null if the mark does not name it, as in release 0.2. */
+    static @Nullable NodeId nodeOf(String mark) {
+        String id = mark.length() == BYTES_MAX ? mark.substring(BYTES_MAX - NodeId.LENGTH) : "";
+        return NodeId.isValid(id) ? new NodeId(id) : null;
     }
 
     /** @param word the whole mark */

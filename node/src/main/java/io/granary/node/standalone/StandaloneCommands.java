@@ -9,6 +9,7 @@ import static io.granary.slots.command.CommandFlag.NO_MULTI;
 import static io.granary.slots.command.CommandFlag.SKIP_SLOWLOG;
 import static io.granary.slots.command.CommandFlag.STALE;
 
+import io.granary.gossip.NodeId;
 import io.granary.node.client.CertificateLogin;
 import io.granary.node.client.ClientProfile;
 import io.granary.node.client.ClientSession;
@@ -41,18 +42,19 @@ public final class StandaloneCommands {
     private static final int VERSION = 2;
     private static final int SERVER = 3;
     private static final int MARK_BYTES_LEAST = 16;
-    private static final int MARK_BYTES_MAX = 64;
 
     /** Where the line for a prepared connection has an option. */
     private static final int OPTION = 3;
 
     private final StandaloneServers servers;
     private final List<StandaloneSessions> sessions;
+    private final PassedClients passed;
 
     /** @param sessions those of each server */
-    public StandaloneCommands(StandaloneServers servers, List<StandaloneSessions> sessions) {
+    public StandaloneCommands(StandaloneServers servers, List<StandaloneSessions> sessions, PassedClients passed) {
         this.servers = servers;
         this.sessions = List.copyOf(sessions);
+        this.passed = passed;
     }
 
     public List<Command<NodeCall>> table() {
@@ -84,7 +86,7 @@ public final class StandaloneCommands {
         requireHere(server);
         ClientProfile profile = profile(
                 call.session().channel(), call.request().toText(address, ADDRESS_BYTES_MAX), call.is(address + 1, "YES"), call.nowMs());
-        String mark = call.argc() > atMark ? call.request().toText(atMark, MARK_BYTES_MAX) : null;
+        String mark = call.argc() > atMark ? call.request().toText(atMark, EndMark.BYTES_MAX) : null;
         if (mark != null) {
             requireMark(mark);
         }
@@ -93,7 +95,7 @@ public final class StandaloneCommands {
         if (call.argc() > atMark + 1 && user == null && state == null) {
             throw Errors.SYNTAX;
         }
-        sessions.get(server).take(call.session(), profile, mark, state, session -> begun(server, session, user));
+        sessions.get(server).take(call.session(), profile, mark, state, session -> begun(server, session, mark, user));
     }
 
     /** A client has come to a connection that was prepared. See {@link StandaloneSessions.Newcomers}. */
@@ -109,7 +111,7 @@ public final class StandaloneCommands {
             String value = words[words.length - 1];
             ClientProfile profile = profile(channel, words[0], words[1].equals("yes"), servers.nowMs());
             begun(server, sessions.get(server).begin(channel, profile, words[2], option.equals("STATE") ? value : null),
-                    option.equals("USER") ? value : null);
+                    words[2], option.equals("USER") ? value : null);
             return "";
         } catch (CommandException refusal) {
             return refusal.text();
@@ -126,12 +128,16 @@ public final class StandaloneCommands {
     }
 
     private static void requireMark(String mark) {
-        if (mark.length() < MARK_BYTES_LEAST || mark.length() > MARK_BYTES_MAX || !mark.chars().allMatch(Character::isLetterOrDigit)) {
+        if (mark.length() < MARK_BYTES_LEAST || mark.length() > EndMark.BYTES_MAX || !mark.chars().allMatch(Character::isLetterOrDigit)) {
             throw Errors.err("invalid mark");
         }
     }
 
-    private void begun(int server, ClientSession session, @Nullable String user) {
+    private void begun(int server, ClientSession session, @Nullable String mark, @Nullable String user) {
+        NodeId node = mark == null ? null : EndMark.nodeOf(mark);
+        if (node != null) {
+            passed.add(session.channel(), node);
+        }
         if (user != null) {
             CertificateLogin.login(session, user);
         }

@@ -190,7 +190,7 @@ public final class StandaloneEntrance implements StandaloneClients {
     }
 
     EndMark newMark() {
-        return EndMark.with(words.get());
+        return EndMark.with(words.get(), servers.myId());
     }
 
     private static WriteBufferWaterMark waitingBytes() {

@@ -9,6 +9,7 @@ import io.granary.node.client.ClientSession;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,11 @@ public final class StandaloneServers {
 
     long nowMs() {
         return registry.nowMs();
+    }
+
+    /** The ID of this node. Only after the cluster is known. */
+    NodeId myId() {
+        return Objects.requireNonNull(view.get()).myself().id();
     }
 
     /** Whether this node serves a server now: it owns the slot, and no tool is moving the slot key by key. */

@@ -2,6 +2,7 @@ package io.granary.node.standalone;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.NodeId;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
@@ -60,7 +61,7 @@ class EndMarkTest {
     /** The end of a snapshot would wait for the next data. */
     @Test
     void noMarkBeginsLikeTheEndOfASnapshot() {
-        assertThat(new String(EndMark.with("0a").bytes(), StandardCharsets.US_ASCII)).doesNotMatch("^[0-9a-f].*");
+        assertThat(new String(EndMark.with("0a".repeat(20), new NodeId("1".repeat(40))).bytes(), StandardCharsets.US_ASCII)).doesNotMatch("^[0-9a-f].*");
     }
 
     @Test

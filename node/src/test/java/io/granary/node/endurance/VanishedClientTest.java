@@ -1,0 +1,100 @@
+package io.granary.node.endurance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.conformance.Wire;
+import io.granary.node.embedded.ClusterPlan;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.embedded.NodePorts;
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+
+/**
+ * Workers wait at the standalone server, and the node that passes them on loses its power. No end of their connections reaches the owner,
+ * which must not give them the next jobs.
+ */
+class VanishedClientTest {
+
+    private static final int NODE_TIMEOUT_MS = 5000;
+    private static final List<String> WAITS = List.of(
+            "BLPOP list 0", "BRPOP list 0", "BLMOVE list taken LEFT LEFT 0", "BLMPOP 0 1 list LEFT", "BZPOPMIN set 0", "BZMPOP 0 1 set MAX",
+            "XREADGROUP GROUP workers one BLOCK 0 NOACK STREAMS stream >");
+
+    private final SimulatedMachines machines = new SimulatedMachines();
+    private final List<Wire> workers = new ArrayList<>();
+    private EmbeddedCluster cluster;
+    private EmbeddedNode entrance;
+    /** A client at the owner. */
+    private Wire producer;
+
+    @BeforeEach
+    void start() {
+        cluster = machines.start(
+                ClusterPlan.of(3, 1, "--cluster-node-timeout", Integer.toString(NODE_TIMEOUT_MS), "--logfile", "log"), _ -> new TrialDisk());
+        entrance = cluster.nodes().getLast();
+        producer = Wire.to(openPort(cluster.node(0)));
+        assertThat(producer.ask("XGROUP", "CREATE", "stream", "workers", "$", "MKSTREAM")).isEqualTo("OK");
+        int port = openPort(entrance);
+        // the first workers come before the node has prepared connections, and the others use these
+        for (String wait : WAITS) {
+            workers.add(Wire.to(port).request(wait.split(" ")));
+            Pause.ms(workers.size() < 2 ? 0 : 200);
+        }
+        await().untilAsserted(() -> assertThat(producer.ask("INFO", "clients")).contains("blocked_clients:" + WAITS.size()));
+    }
+
+    @AfterEach
+    void stop() {
+        workers.forEach(Wire::close);
+        producer.close();
+        cluster.close();
+    }
+
+    @Simulated
+    void theClientsOfANodeThatStaysAwayGetNoJob() {
+        machines.kill(entrance, new TrialDisk(), true);
+        Pause.ms(2 * NODE_TIMEOUT_MS);
+        assertThatJobsStay();
+    }
+
+    @Simulated
+    void theClientsOfANodeThatIsBackBeforeItsFailureIsKnownGetNoJob() {
+        machines.kill(entrance, new TrialDisk(), true);
+        Pause.ms(1500);
+        machines.start(entrance);
+        Pause.ms(500);
+        assertThatJobsStay();
+    }
+
+    @Simulated
+    void theClientsOfOtherNodesGoOnWaiting() {
+        EmbeddedNode other = cluster.node(4);
+        machines.kill(other, new TrialDisk(), true);
+        Pause.ms(2 * NODE_TIMEOUT_MS);
+        machines.start(other);
+        Pause.ms(2000);
+        assertThat(producer.ask("RPUSH", "list", "job")).isEqualTo("(integer) 1");
+        assertThat(producer.ask("INFO", "clients")).contains("blocked_clients:" + (WAITS.size() - 1));
+    }
+
+    private static int openPort(EmbeddedNode node) {
+        int port = NodePorts.next();
+        assertThat(TrialCluster.ask(node.port(), "CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
+        return port;
+    }
+
+    private void assertThatJobsStay() {
+        producer.ask("RPUSH", "list", "job");
+        producer.ask("ZADD", "set", "1", "job");
+        producer.ask("XADD", "stream", "*", "name", "job");
+        assertThat(List.of(
+                producer.ask("LPOP", "list"), producer.ask("ZPOPMIN", "set"),
+                producer.ask("XREADGROUP", "GROUP", "workers", "two", "STREAMS", "stream", ">"))).allMatch(reply -> reply.contains("job"));
+    }
+}
