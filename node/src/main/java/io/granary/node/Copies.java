@@ -11,9 +11,11 @@ import io.granary.node.replication.replicas.PlannedFailover;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.snapshot.Persistence;
+import io.granary.node.snapshot.Saves;
 import io.granary.node.snapshot.SnapshotServices;
 import io.granary.node.system.Clock;
 import io.granary.slots.keyspace.Keyspace;
+import java.util.function.BooleanSupplier;
 
 /** Where the data of a node also is: in files, on replicas, and on the primary that the node follows. */
 record Copies(
@@ -73,6 +75,14 @@ record Copies(
         replication.onRoleChange(peers.agreement()::roleChanged);
         replication.onRoleChange(replicas.quorum()::look);
         replication.onRoleChange(() -> base.log().role(replication.isReplica() ? 'S' : 'M'));
+    }
+
+    /** Returns a test of whether the files that the next start may load have all changes up to now. It may wait for the disk. */
+    BooleanSupplier savedUpToNow() {
+        Saves saves = persistence.saves();
+        long offset = replication.offset();
+        long cuts = saves.cuts();
+        return () -> appendOnlyFile.hasNothingOlder(offset) && (saves.hasNothingOlder(cuts) || appendOnlyFile.enabled() && !saves.hasPoints());
     }
 
     /** WAIT makes no sense on a replica. */

@@ -43,6 +43,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
@@ -96,7 +97,7 @@ public final class Node implements Server {
         base = Foundation.of(configuration, surroundings, log, shutdown, condition, this::halt);
         storage = Storage.of(base, reservedBytes, this::allocator);
         clients = Clients.of(base, storage, this::table);
-        peers = new Peers(base, storage, clients, this::loops, this::makeDurable);
+        peers = new Peers(base, storage, clients, this::loops, this::makeDurable, this::savedUpToNow);
         copies = Copies.of(base, storage, clients, peers, this);
         moves = Moves.of(base, storage, peers, copies, this);
         Features optional = Features.of(base, storage, clients, peers, copies, this);
@@ -194,6 +195,7 @@ public final class Node implements Server {
             entrances.forEach(entrance -> entrance.restarted(node));
             passed.restarted(node);
         });
+        loops.every(1000, cluster::tick);
         loops.every(1000, passed::closeThoseOfSilentNodes);
         copies.replication().onFollow(() -> {
             blocked.followed();
@@ -305,6 +307,10 @@ public final class Node implements Server {
         copies.replication().start();
         peers.formation().start(() -> copies.replication().state().connected());
         features.forEach(NodeFeature::serving);
+    }
+
+    private BooleanSupplier savedUpToNow() {
+        return copies.savedUpToNow();
     }
 
     private boolean makeDurable(long offset) {

@@ -16,6 +16,7 @@ import io.granary.node.shared.Agreement;
 import io.granary.node.system.Clock;
 import io.granary.slots.keyspace.Keyspace;
 import java.net.InetAddress;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +33,9 @@ final class Peers {
     private final PrimaryConnector connector;
     private final Agreement agreement;
 
-    Peers(Foundation base, Storage storage, Clients clients, Supplier<EventLoops> loops, LongPredicate durable) {
+    Peers(
+            Foundation base, Storage storage, Clients clients, Supplier<EventLoops> loops, LongPredicate durable,
+            Supplier<BooleanSupplier> files) {
         Configuration configuration = base.configuration();
         Surroundings surroundings = base.surroundings();
         Clock clock = base.clock();
@@ -43,7 +46,7 @@ final class Peers {
                 surroundings.isPublic(), this::view, this::isSeed);
         changes = new OwnChanges(base.condition());
         cluster = new Cluster(
-                configuration, keyspace, storage.propagation(), changes, durable, surroundings.disk(), base.random().split(), clock,
+                configuration, keyspace, storage.propagation(), changes, durable, files, surroundings.disk(), base.random().split(), clock,
                 fault -> base.faults().fatal("the cluster's state machine", fault), base.shutdown()::isRequested,
                 clients.channels().own(), base.tls(), protection, surroundings.network(), log);
         source = new SourceAddress(configuration);

@@ -60,6 +60,8 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
 
     /** The open files; null if there are none. Changed by one thread at a time, which follows the state. */
     private volatile @Nullable ActiveAof active;
+    /** Whether this process has opened the files. If they were turned off since, the configuration file may still enable them. */
+    private volatile boolean opened;
     /** When the next attempt to open the files may begin. */
     private volatile long openNanos;
     private volatile boolean closed;
@@ -189,6 +191,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         ActiveAof aof = new ActiveAof(
                 folder, state, history, settings, condition, gate.get(), ids, clock, log, events);
         active = aof;
+        opened = true;
         return aof;
     }
 
@@ -359,6 +362,21 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
             return true;
         }
         now.writer().demandSync();
+        return false;
+    }
+
+    /**
+     * Whether a start cannot load data from before an offset of the replication log out of these files. If it can, this call hurries the next
+     * fsync, whatever {@code appendfsync} says. From any thread.
+     */
+    public boolean hasNothingOlder(long offset) {
+        if (!opened || state.isOnDisk(offset)) {
+            return true;
+        }
+        ActiveAof now = active;
+        if (now != null) {
+            now.writer().demandSync();
+        }
         return false;
     }
 

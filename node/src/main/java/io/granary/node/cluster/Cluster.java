@@ -39,6 +39,7 @@ import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +69,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
      * @param units the log that replicas read
      * @param changes the changes that wait while writes are paused
      * @param durable whether the log is on disk up to an offset, or need not be there. If not, it will be soon
+     * @param files returns a test of whether the data files have all changes up to the moment of this call
      * @param broken called once if the gossip machine contradicts itself: the node has to stop
      * @param ending whether the node is about to shut down
      */
@@ -77,6 +79,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
             UnitLog units,
             OwnChanges changes,
             LongPredicate durable,
+            Supplier<BooleanSupplier> files,
             Disk disk,
             RandomGenerator random,
             Clock clock,
@@ -102,10 +105,10 @@ public final class Cluster implements ClusterServices, AutoCloseable {
             loadedSlots = null;
             return;
         }
-        UnfinishedDeletions unfinished = new UnfinishedDeletions(disk, settings.nodesFile(), configuration.flag("appendonly")::value, log);
+        UnfinishedDeletions unfinished = new UnfinishedDeletions(disk, settings.nodesFile(), log);
         lostSlots = new LostSlots(
                 keyspace, this::view, units, changes, configuration.flag("lazyfree-lazy-server-del"),
-                unfinished, this::replicationOffset, durable, log);
+                unfinished, this::replicationOffset, durable, files, log);
         loadedSlots = new LoadedSlots(keyspace, this, unfinished::contains, log);
         driver = new GossipDriver(
                 settings.gossip(), settings.nodesFile(), dataFiles(configuration), disk, random, clock,
@@ -221,6 +224,13 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         if (loadedSlots != null && lostSlots != null) {
             loadedSlots.claim();
             lostSlots.resume();
+        }
+    }
+
+    /** Called once a second. Returns at once. */
+    public void tick() {
+        if (lostSlots != null) {
+            lostSlots.tick();
         }
     }
 

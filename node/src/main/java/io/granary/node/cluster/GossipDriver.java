@@ -436,7 +436,9 @@ public final class GossipDriver {
 
     /** Leaves out slots that were migrating key by key: their keys may be the only copy, and stay for a while. */
     private void noteLostSlots(Output output) {
-        if (output instanceof Output.DropKeys(int[] slots)) {
+        if (output instanceof Output.Publish(ClusterView next)) {
+            unfinished.published(next);
+        } else if (output instanceof Output.DropKeys(int[] slots)) {
             ClusterView before = view();
             unfinished.expect(SlotSet.of(slots).filter(slot -> before == null || !before.migrating().containsKey(slot)));
         }
@@ -451,7 +453,11 @@ public final class GossipDriver {
             case Output.Publish(ClusterView view) -> shown.publish(view, replication);
             case Output.Restarted(NodeId node) -> onRestart.accept(node);
             case Output.DropKeys(int[] slots) -> shown.drop(slots);
-            case Output.Promote(long epoch) -> shown.promote(epoch, replication);
+            case Output.Promote(long epoch) -> {
+                shown.promote(epoch, replication);
+                // this node may have restarted since its primary has lost these slots
+                shown.drop(unfinished.movedAndNotImported().toArray());
+            }
             case Output.Reelected(long epoch) -> replication.reelected(epoch);
             case Output.Follow(NodeId primary, String host, int port) -> replication.follow(primary, host, port);
             case Output.PauseWrites(long forMs) -> replication.pauseWrites(forMs, this::paused);

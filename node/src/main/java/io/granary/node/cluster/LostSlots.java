@@ -15,8 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
@@ -39,6 +41,9 @@ public final class LostSlots implements AutoCloseable {
     private final UnfinishedDeletions unfinished;
     private final LongSupplier offset;
     private final LongPredicate durable;
+    private final SavedDeletions saved;
+    /** Whether the worker has yet to run {@link SavedDeletions#check}. */
+    private final AtomicBoolean checking = new AtomicBoolean();
     private final NodeLog log;
     private final ExecutorService worker =
             Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("lost-slots").factory());
@@ -54,10 +59,11 @@ public final class LostSlots implements AutoCloseable {
      * @param lazily whether replicas get UNLINK instead of DEL
      * @param offset the end of the replication log
      * @param durable whether the log is on disk up to an offset, or need not be there. If not, it will be soon
+     * @param files see {@link SavedDeletions}
      */
     LostSlots(
             Keyspace keyspace, Supplier<ClusterView> view, UnitLog units, OwnChanges changes, BooleanSetting lazily,
-            UnfinishedDeletions unfinished, LongSupplier offset, LongPredicate durable, NodeLog log) {
+            UnfinishedDeletions unfinished, LongSupplier offset, LongPredicate durable, Supplier<BooleanSupplier> files, NodeLog log) {
         this.keyspace = keyspace;
         this.view = view;
         this.units = units;
@@ -65,6 +71,7 @@ public final class LostSlots implements AutoCloseable {
         this.unfinished = unfinished;
         this.offset = offset;
         this.durable = durable;
+        this.saved = new SavedDeletions(keyspace, unfinished, files);
         this.removals = new ImplicitDeletes(units, lazily);
         this.log = log;
     }
@@ -97,9 +104,19 @@ public final class LostSlots implements AutoCloseable {
                 unfinished.save();
             } else {
                 unfinished.remove(slots);
-                unfinished.saveIfKept();
+                saved.check();
             }
         });
+    }
+
+    /** Forgets the moved slots whose keys are in no data file any more. Returns at once. Called once a second. */
+    synchronized void tick() {
+        if (loaded && !closed && !unfinished.moved().isEmpty() && checking.compareAndSet(false, true)) {
+            worker.execute(() -> {
+                checking.set(false);
+                saved.check();
+            });
+        }
     }
 
     private boolean isStillLost(int slot) {
@@ -110,7 +127,7 @@ public final class LostSlots implements AutoCloseable {
 
     /**
      * Waits until the append-only file has the deletions, because a restart would bring the keys back until then. A node without this
-     * file does not wait for its next snapshot. The new owner may not have saved the keys either, so old keys may be the only copy.
+     * file does not wait for its next snapshot: {@link SavedDeletions} does that for the slots that have moved.
      */
     private void awaitDisk() {
         long end = offset.getAsLong();
@@ -126,7 +143,7 @@ public final class LostSlots implements AutoCloseable {
      */
     synchronized void resume() {
         loaded = true;
-        unfinished.add(lostEarly);
+        unfinished.add(lostEarly.plus(unfinished.movedAndNotImported()));
         SlotSet due = unfinished.due();
         if (!due.isEmpty()) {
             worker.execute(() -> {
@@ -141,7 +158,11 @@ public final class LostSlots implements AutoCloseable {
     /** Stops, even in the middle of a slot. When this method returns, the worker thread no longer uses the data. */
     @Override
     public void close() {
-        closed = true;
+        synchronized (this) {
+            // the node may have saved just before its end
+            tick();
+            closed = true;
+        }
         changes.close();
         worker.close();
     }

@@ -173,8 +173,8 @@ final class NodesFileStore {
         boolean synced = save.synced() || owed;
         byte[] content = save.text().getBytes(StandardCharsets.UTF_8);
         try {
+            unfinished.save();
             if (synced) {
-                unfinished.saveBeforeNodesFile();
                 file.replace(content);
             } else {
                 file.write(content);

@@ -1,5 +1,8 @@
 package io.granary.node.cluster;
 
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.HandOvers;
+import io.granary.gossip.NodeView;
 import io.granary.node.log.NodeLog;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
@@ -9,51 +12,58 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The slots that this node has lost and whose keys it is still deleting, in a file beside {@code cluster-config-file}. If the process ends
  * before the last deletion is on disk, the next one goes on. Without the file, it would take the keys for data that no other node has, and
  * mark the slot as importing. So a slot enters this file before the nodes file says that the slot is lost.
+ *
+ * <p>A slot that has <em>moved</em> as a whole to another shard stays in the file for longer, also on a replica: until the data files have
+ * the deletions ({@link SavedDeletions}), or until the slot comes back. A slot that moves key by key is never noted in this way, because
+ * the keys that remain here may be the only copy.
+ *
+ * <p>The file has two bitmaps: the slots whose keys are being deleted, and the slots that have moved. Release 0.2 wrote only the first.
  */
 final class UnfinishedDeletions {
 
     private final Disk disk;
     private final Path file;
-    private final BooleanSupplier appends;
     private final NodeLog log;
     /** Held while the file is written. The bus thread never takes it. */
     private final Object writing = new Object();
     /** The slots whose keys may be deleted now. At the start, these are the slots that the last process has left. */
-    private SlotSet due;
+    private SlotSet due = SlotSet.EMPTY;
     /** The slots whose keys must stay until the nodes file says that they are lost. */
     private SlotSet expected = SlotSet.EMPTY;
+    private SlotSet moved = SlotSet.EMPTY;
+    private long moves;
+    /** The latest view of the gossip machine; null before the first. */
+    private @Nullable ClusterView view;
     /** Whether the file differs from these slots. */
     private volatile boolean changed;
     /** Whether the last write has failed. Guarded by {@link #writing}. */
     private boolean failing;
 
-    /** @param appends whether the node has an append-only file */
-    UnfinishedDeletions(Disk disk, Path nodesFile, BooleanSupplier appends, NodeLog log) {
-        this.appends = appends;
+    UnfinishedDeletions(Disk disk, Path nodesFile, NodeLog log) {
         this.disk = disk;
         this.log = log;
         file = nodesFile.resolveSibling(nodesFile.getFileName() + ".lost").toAbsolutePath();
-        due = read();
+        if (disk.exists(file)) {
+            // the first bitmap is valid for one start only: later, this node may have other data
+            changed = true;
+            read();
+        }
     }
 
-    private SlotSet read() {
-        if (!disk.exists(file)) {
-            return SlotSet.EMPTY;
-        }
-        // the file is valid for one start only: later, this node may have other data
-        changed = true;
+    private void read() {
         try {
-            byte[] content = disk.read(file);
-            return content.length == SlotSet.BYTES ? SlotSet.read(ByteBuffer.wrap(content), 0) : SlotSet.EMPTY;
+            ByteBuffer content = ByteBuffer.wrap(disk.read(file));
+            boolean both = content.limit() == 2 * SlotSet.BYTES;
+            due = both || content.limit() == SlotSet.BYTES ? SlotSet.read(content, 0) : SlotSet.EMPTY;
+            moved = both ? SlotSet.read(content, SlotSet.BYTES) : SlotSet.EMPTY;
         } catch (IOException failure) {
             log.warning(file + " cannot be read: " + DiskReason.of(failure));
-            return SlotSet.EMPTY;
         }
     }
 
@@ -61,18 +71,74 @@ final class UnfinishedDeletions {
         return due;
     }
 
+    /** The slots that have moved to another shard, and whose keys the data files may still have. */
+    synchronized SlotSet moved() {
+        return moved;
+    }
+
+    /** Grows each time that slots may have joined {@link #moved}. */
+    synchronized long moves() {
+        return moves;
+    }
+
+    /** As {@link #moved}, without the slots that are on their way back. A node that begins to lead deletes their keys. */
+    synchronized SlotSet movedAndNotImported() {
+        SlotSet away = moved;
+        for (HandOvers.Import each : (view == null ? HandOvers.NONE : view.handOvers()).imports()) {
+            away = away.minus(each.slots());
+        }
+        return away;
+    }
+
     synchronized boolean isExpected(int slot) {
         return expected.contains(slot);
     }
 
     synchronized boolean contains(int slot) {
-        return due.contains(slot) || expected.contains(slot);
+        return due.contains(slot) || expected.contains(slot) || moved.contains(slot);
     }
 
     /** The next nodes file will say that these slots are lost. Does no I/O. */
     synchronized void expect(SlotSet lost) {
+        ClusterView now = view;
         expected = expected.plus(lost);
+        moved = now == null ? moved : moved.plus(lost.filter(slot -> isElsewhere(now, slot)));
+        moves++;
         changed = true;
+    }
+
+    /**
+     * Follows the owners of the slots, before the nodes file has them. A replica learns here what its primary has lost. A primary waits for
+     * {@link #expect}, so that the claim of a move's target does not wait for this file. Does no I/O.
+     */
+    synchronized void published(ClusterView next) {
+        ClusterView before = view;
+        view = next;
+        if (before != null && next.ownersAs(before) && next.importing().isEmpty()
+                && next.myself().shard().equals(before.myself().shard())) {
+            return;
+        }
+        SlotSet lostByPrimary = before == null || next.myself().isPrimary() ? SlotSet.EMPTY
+                : next.lostSince(before).filter(slot -> before.isOfMyShard(slot) && before.migratingTo(slot) == null);
+        SlotSet away = moved.plus(lostByPrimary).filter(slot -> isElsewhere(next, slot));
+        if (!away.equals(moved)) {
+            moved = away;
+            moves++;
+            changed = true;
+        }
+    }
+
+    private static boolean isElsewhere(ClusterView view, int slot) {
+        NodeView owner = view.owner(slot);
+        return owner != null && !view.isOfMyShard(slot) && !owner.shard().equals(view.myself().shard()) && view.importingFrom(slot) == null;
+    }
+
+    /** The data files have no keys of these slots any more, unless {@link #moves} has grown since the check. Does no I/O. */
+    synchronized void saved(SlotSet gone, long movesAtCheck) {
+        if (moves == movesAtCheck) {
+            moved = moved.minus(gone);
+            changed = true;
+        }
     }
 
     /** The keys of these slots may be deleted now. Does no I/O. */
@@ -88,14 +154,7 @@ final class UnfinishedDeletions {
         changed = true;
     }
 
-    /** As {@link #save}, with an append-only file. Otherwise the keys in this node's snapshot may be the only copy on any disk. */
-    void saveBeforeNodesFile() {
-        if (appends.getAsBoolean()) {
-            save();
-        }
-    }
-
-    /** As {@link #save}, if there is a file. Most deletions end at once and need none. */
+    /** As {@link #save}, if there is a file. */
     void saveIfKept() {
         synchronized (writing) {
             if (changed && disk.exists(file)) {
@@ -114,14 +173,16 @@ final class UnfinishedDeletions {
     }
 
     private void saveNow() {
-        SlotSet now;
+        SlotSet deleting;
+        SlotSet away;
         synchronized (this) {
             changed = false;
-            now = due.plus(expected);
+            deleting = due.plus(expected);
+            away = moved;
         }
         try {
-            if (!now.isEmpty()) {
-                write(now);
+            if (!deleting.isEmpty() || !away.isEmpty()) {
+                write(deleting, away);
             } else if (disk.exists(file)) {
                 disk.delete(file);
                 // if a loss of power brought the file back, it could name a slot that has new keys
@@ -137,9 +198,10 @@ final class UnfinishedDeletions {
         }
     }
 
-    private void write(SlotSet now) throws IOException {
-        ByteBuffer content = ByteBuffer.allocate(SlotSet.BYTES);
-        now.write(content, 0);
+    private void write(SlotSet deleting, SlotSet away) throws IOException {
+        ByteBuffer content = ByteBuffer.allocate(2 * SlotSet.BYTES);
+        deleting.write(content, 0);
+        away.write(content, SlotSet.BYTES);
         try (Replacement replacement = new Replacement(disk, file.resolveSibling(file.getFileName() + ".tmp"), file, 0)) {
             replacement.write(content);
             replacement.commit();

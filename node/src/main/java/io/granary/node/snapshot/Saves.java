@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -61,6 +62,9 @@ public final class Saves {
     private int flushesAtTheCut;
     private volatile int flushesSaved;
     private @Nullable ReplicationPoint pointAtTheCut;
+    private final AtomicLong cuts = new AtomicLong();
+    /** The value of {@link #cuts} when the last save has succeeded. */
+    private volatile long cutsSaved;
 
     /**
      * @param changes the number of changes since the start
@@ -102,7 +106,8 @@ public final class Saves {
         refusal.accept(stopsWrites.value() && hasPoints() && state().failing());
     }
 
-    private boolean hasPoints() {
+    /** Whether the node saves by itself. */
+    public boolean hasPoints() {
         return !points.isEmpty();
     }
 
@@ -186,6 +191,7 @@ public final class Saves {
     }
 
     private ReplicationPoint cut() {
+        cuts.incrementAndGet();
         changesAtTheCut = changes.getAsLong();
         flushesAtTheCut = flushes.get();
         pointAtTheCut = position.get();
@@ -193,7 +199,22 @@ public final class Saves {
     }
 
     private RdbFile file(Consumer<Throwable> outcome, Runnable released) {
-        return new RdbFile(disk, target(), steady.value(), log, outcome, released);
+        return new RdbFile(disk, target(), steady.value(), log, failure -> {
+            if (failure == null) {
+                cutsSaved = cuts.get();
+            }
+            outcome.accept(failure);
+        }, released);
+    }
+
+    /** How many saves have reached the moment that they show. */
+    public long cuts() {
+        return cuts.get();
+    }
+
+    /** Whether the file shows a later moment than so many {@link #cuts}, or there is no file and none is being written. */
+    public boolean hasNothingOlder(long earlierCuts) {
+        return cutsSaved > earlierCuts || !snapshots.running() && !disk.exists(target());
     }
 
     /** The path of the RDB file. */

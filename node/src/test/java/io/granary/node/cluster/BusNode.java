@@ -49,7 +49,7 @@ final class BusNode implements AutoCloseable {
                 new NodeTls(Configuration.initial(), clock, NodeLog.silent()),
                 new PeerProtection(Configuration.initial().flag("protected-peers"), () -> false, PeerProtection::isPublic, () -> null, _ -> false),
                 _ -> { },
-                new UnfinishedDeletions(new FileDisk(), directory.resolve("nodes.conf"), () -> true, NodeLog.silent()),
+                new UnfinishedDeletions(new FileDisk(), directory.resolve("nodes.conf"), NodeLog.silent()),
                 broken::set,
                 new PubSub(),
                 NodeLog.silent());

@@ -173,13 +173,13 @@ final class LostSlotsTest {
     }
 
     private UnfinishedDeletions unfinished() {
-        return new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), () -> true, NodeLog.silent());
+        return new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), NodeLog.silent());
     }
 
     private LostSlots lostSlots(ClusterView view, UnitLog units, UnfinishedDeletions unfinished) {
         return new LostSlots(
                 keyspace, () -> view, units, new OwnChanges(condition), Configuration.of().flag("lazyfree-lazy-server-del"),
-                unfinished, () -> 0, _ -> true, NodeLog.silent());
+                unfinished, () -> 0, _ -> true, () -> () -> true, NodeLog.silent());
     }
 
     private int put(String key) {

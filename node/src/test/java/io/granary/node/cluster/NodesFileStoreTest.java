@@ -36,13 +36,12 @@ class NodesFileStoreTest {
     private final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
     private final Semaphore writes = new Semaphore(1000);
     private volatile boolean full;
-    private volatile boolean appends;
     private UnfinishedDeletions unfinished;
     private NodesFileStore store;
 
     @BeforeEach
     void open() {
-        unfinished = new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), () -> appends, NodeLog.silent());
+        unfinished = new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), NodeLog.silent());
         store = new NodesFileStore(watched(new FileDisk()), folder.resolve("nodes.conf"), List.of(folder.resolve("dump.rdb")),
                 unfinished, NodeLog.silent());
     }
@@ -144,14 +143,10 @@ class NodesFileStoreTest {
     }
 
     @Test
-    void lostSlotsAreNotedFirstOnlyWithAnAppendOnlyFile() throws InterruptedException {
+    void lostSlotsAreNotedFirstAlsoIfTheSaveIsNotSynced() throws InterruptedException {
         unfinished.expect(SlotSet.of(5));
-        save(1, true);
+        save(1, false);
         assertThat(ended.take()).isEqualTo(new Ended(1, null));
-        assertThat(folder.resolve("nodes.conf.lost")).doesNotExist();
-        appends = true;
-        save(2, true);
-        assertThat(ended.take()).isEqualTo(new Ended(2, null));
         assertThat(folder.resolve("nodes.conf.lost")).exists();
     }
 

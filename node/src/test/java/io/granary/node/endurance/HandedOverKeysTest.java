@@ -1,0 +1,146 @@
+package io.granary.node.endurance;
+
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.embedded.ClusterPlan;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+
+/** The files of a move's source may still have the keys of the slot. They belong to the target's shard. Slot 3300 has the tag {b}. */
+class HandedOverKeysTest {
+
+    private static final String SLOT = "3300";
+    /** Longer than a node takes to notice that its files have the deletions. */
+    private static final int SETTLE_MS = 3000;
+
+    private final SimulatedMachines machines = new SimulatedMachines();
+    private final Map<Integer, TrialDisk> disks = new TreeMap<>();
+    private EmbeddedCluster cluster;
+    private EmbeddedNode source;
+    private EmbeddedNode target;
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    @Simulated
+    void aSourceThatStartsFromAnOldSnapshotDeletesTheKeysAgain() throws IOException {
+        start(0);
+        assertThat(ask(source, "SAVE")).isEqualTo("OK");
+        move(source, target);
+        for (int restarts = 0; restarts < 2; restarts++) {
+            Pause.ms(SETTLE_MS);
+            restart(source);
+            assertThatKeysAreGone(source);
+        }
+    }
+
+    @Simulated
+    void aSourceThatNeverSyncsItsFileDeletesTheKeysAgain() throws IOException {
+        start(0, "--appendonly", "yes", "--appendfsync", "no");
+        ask(source, "BGREWRITEAOF");
+        Pause.ms(1000);
+        move(source, target);
+        Pause.ms(100);
+        restart(source);
+        assertThatKeysAreGone(source);
+    }
+
+    @Simulated
+    void aReplicaThatRestartsWithoutTheDeletionsAndTakesOverDeletesTheKeys() throws IOException {
+        start(1);
+        EmbeddedNode replica = node(3300, 1);
+        await().until(() -> ask(replica, "DBSIZE").equals("2"));
+        assertThat(ask(replica, "SAVE")).isEqualTo("OK");
+        move(source, target);
+        Pause.ms(SETTLE_MS);
+        machines.kill(source, disks.get(source.port()), true);
+        restart(replica);
+        assertThat(ask(replica, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+        await().until(() -> replica.view().myself().isPrimary());
+        assertThatKeysAreGone(replica);
+
+        restart(replica);
+        assertThat(replica.view().importing()).isEmpty();
+    }
+
+    @Simulated
+    void aSlotThatHasComeBackKeepsItsKeys() throws IOException {
+        start(0);
+        assertThat(ask(source, "SAVE")).isEqualTo("OK");
+        move(source, target);
+        move(target, source);
+        restart(source);
+        Pause.ms(SETTLE_MS);
+        assertThat(ask(source, "GET", "{b}moved")).isEqualTo("1");
+    }
+
+    /** The operator restores an old backup, so these keys may be the only copy. */
+    @Simulated
+    void aSnapshotThatIsCopiedInAfterALaterSaveKeepsItsKeys() throws IOException {
+        start(0);
+        Path snapshot = cluster.directory().resolve(Integer.toString(source.port())).resolve("dump.rdb");
+        assertThat(ask(source, "SAVE")).isEqualTo("OK");
+        Path backup = Files.copy(snapshot, snapshot.resolveSibling("backup.rdb"));
+        move(source, target);
+        Pause.ms(100);
+        assertThat(ask(source, "SAVE")).isEqualTo("OK");
+        source.stop();
+
+        Files.move(backup, snapshot, REPLACE_EXISTING);
+        machines.start(source);
+        Pause.ms(SETTLE_MS);
+        assertThat(source.view().importing()).containsOnlyKeys(3300);
+        assertThat(ask(source, "DBSIZE")).isEqualTo("2");
+    }
+
+    private void start(int replicasEach, String... directives) {
+        String[] logged = Stream.concat(Stream.of("--logfile", "log"), Stream.of(directives)).toArray(String[]::new);
+        cluster = machines.start(ClusterPlan.of(3, replicasEach, logged), port -> disks.computeIfAbsent(port, _ -> new TrialDisk()));
+        source = node(3300, 0);
+        target = node(16000, 0);
+        assertThat(ask(source, "SET", "{b}moved", "1")).isEqualTo("OK");
+        assertThat(ask(source, "SET", "{06S}stays", "1")).isEqualTo("OK");
+    }
+
+    private EmbeddedNode node(int slot, int rank) {
+        int port = new Shards(cluster).ofSlot(slot).get(rank);
+        return cluster.nodes().stream().filter(node -> node.port() == port).findFirst().orElseThrow();
+    }
+
+    private static String ask(EmbeddedNode node, String... words) {
+        return TrialCluster.ask(node.port(), words);
+    }
+
+    private static void move(EmbeddedNode from, EmbeddedNode to) {
+        await().until(() -> ask(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", to.id().hex()).equals("OK"));
+        await().until(() -> ask(from, "CLUSTER", "COUNTKEYSINSLOT", SLOT).equals("0"));
+    }
+
+    private void restart(EmbeddedNode node) throws IOException {
+        TrialDisk disk = disks.get(node.port());
+        machines.kill(node, disk, true);
+        disk.losePower(ThreadLocalRandom.current());
+        disk.turnOn();
+        machines.start(node);
+    }
+
+    private static void assertThatKeysAreGone(EmbeddedNode node) {
+        assertThat(node.view().importing()).isEmpty();
+        await().untilAsserted(() -> assertThat(ask(node, "CLUSTER", "COUNTKEYSINSLOT", SLOT)).isEqualTo("0"));
+        assertThat(ask(node, "DBSIZE")).isEqualTo("1");
+    }
+}
