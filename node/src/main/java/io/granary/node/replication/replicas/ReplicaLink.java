@@ -187,7 +187,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     }
 
     /** The node ID of the replica and its session; null if it has not told them. */
-    WriteQuorum.@Nullable Follower identity() {
+    public WriteQuorum.@Nullable Follower identity() {
         return terms.identity();
     }
 
