@@ -1,6 +1,5 @@
 package io.granary.node.endurance.feature;
 
-import io.granary.resp.Frame;
 import java.io.IOException;
 import java.util.List;
 
@@ -13,17 +12,15 @@ final class RepeatedRequests implements Feature {
 
     @Override
     public List<Worker> workers() {
-        return List.of(this::increment);
+        return List.of(this::push);
     }
 
-    private void increment(ClusterClient client) throws IOException {
-        count.sending();
-        count.confirm(Long.parseLong(client.ask("INCR", KEY).text()));
+    private void push(ClusterClient client) throws IOException {
+        count.confirm(client.ask("RPUSH", KEY, count.sending()));
     }
 
     @Override
     public void check(ClusterClient client) throws IOException {
-        Frame value = client.ask("GET", KEY);
-        count.check(value instanceof Frame.Null ? 0 : Long.parseLong(value.text()));
+        count.check(client.ask("LRANGE", KEY, "0", "-1"));
     }
 }

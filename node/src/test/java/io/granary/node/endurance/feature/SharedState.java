@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.resp.Frame;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,6 +31,7 @@ final class SharedState implements Feature {
     private final Progress user = new Progress("the number in the rules of a user");
     private final Progress function = new Progress("the number that a function returns");
     private final Progress setting = new Progress("the number that is a setting");
+    /** The numbers of loads with an unknown result that may have run after the last confirmed load. */
     private final Set<Long> undecidedFunctions = ConcurrentHashMap.newKeySet();
 
     @Override
@@ -77,15 +79,32 @@ final class SharedState implements Feature {
 
     /** A replica sends this to its primary. If their connection ends, the request may still run, even after the next one. */
     private void load(ClusterClient client) throws IOException {
+        List<Long> alreadyRun = undecidedFunctions.isEmpty() ? List.of() : currentFunctions(client);
         Pause.ms(BETWEEN_CHANGES_MS);
         String code = "#!lua name=numbers\nredis.register_function{function_name='number', callback=function() return " + function.next()
                 + " end, flags={'no-writes'}}";
         String reply = client.askNode(client.anyPort(), "FUNCTION", "LOAD", "REPLACE", code).text();
         if (reply.equals("numbers")) {
             function.confirm();
+            alreadyRun.forEach(undecidedFunctions::remove);
         } else if (reply.contains("may have changed or not")) {
             undecidedFunctions.add(function.sent());
         }
+    }
+
+    /** The numbers that the function returns at the nodes that answer. */
+    private static List<Long> currentFunctions(ClusterClient client) {
+        List<Long> numbers = new ArrayList<>();
+        for (int port : client.ports()) {
+            try {
+                if (client.askNode(port, "FCALL_RO", "number", "0") instanceof Frame.IntegerFrame(long number)) {
+                    numbers.add(number);
+                }
+            } catch (IOException _) {
+                // the node is down
+            }
+        }
+        return numbers;
     }
 
     /** A replica that loads its first snapshot answers with an error instead of a number. */

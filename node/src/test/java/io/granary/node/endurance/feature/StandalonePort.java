@@ -11,8 +11,8 @@ final class StandalonePort extends StandaloneFeature {
 
     private static final int DATABASE = 3;
 
-    private final Count sums = new Count("the transactions on two keys");
-    private final Count increments = new Count("the requests without a transaction");
+    private final Count pairs = new Count("the transactions on two keys");
+    private final Count pushes = new Count("the requests without a transaction");
 
     StandalonePort(int port) {
         super(port);
@@ -20,44 +20,39 @@ final class StandalonePort extends StandaloneFeature {
 
     @Override
     public List<Worker> workers() {
-        return List.of(this::add, this::increment);
+        return List.of(this::add, this::push);
     }
 
-    private void increment(ClusterClient client) throws IOException {
-        increments.sending();
-        Frame reply = ask(client, 0, "INCR", "increments");
+    private void push(ClusterClient client) throws IOException {
+        Frame reply = ask(client, 0, "RPUSH", "pushes", pushes.sending());
         if (reply.isError()) {
-            increments.refused();
+            pushes.refused();
         } else {
-            increments.confirm(Long.parseLong(reply.text()));
+            pushes.confirm(reply);
         }
     }
 
     /** Sends the requests of a transaction one by one, so that a change can come between them. */
     private void add(ClusterClient client) throws IOException {
         assertThat(ask(client, DATABASE, "MULTI").text()).isEqualTo("OK");
-        String one = ask(client, DATABASE, "INCR", "one").text();
-        String other = ask(client, DATABASE, "INCR", "other").text();
-        sums.sending();
+        String element = pairs.sending();
+        String one = ask(client, DATABASE, "RPUSH", "one", element).text();
+        String other = ask(client, DATABASE, "RPUSH", "other", element).text();
         Frame result = ask(client, DATABASE, "EXEC");
         if (result instanceof Frame.Array array) {
             assertThat(List.of(one, other)).containsOnly("QUEUED");
             assertThat(array.items().getFirst()).isEqualTo(array.items().getLast());
-            sums.confirm(Long.parseLong(array.items().getFirst().text()));
+            pairs.confirm(array.items().getFirst());
         } else {
             assertThat(result.isError()).as("%s", result).isTrue();
-            sums.refused();
+            pairs.refused();
         }
     }
 
     @Override
     public void check(ClusterClient client) throws IOException {
-        increments.check(number(ask(client, 0, "GET", "increments")));
-        sums.check(number(ask(client, DATABASE, "GET", "one")));
-        sums.check(number(ask(client, DATABASE, "GET", "other")));
-    }
-
-    private static long number(Frame reply) {
-        return reply instanceof Frame.Null ? 0 : Long.parseLong(reply.text());
+        pushes.check(ask(client, 0, "LRANGE", "pushes", "0", "-1"));
+        pairs.check(ask(client, DATABASE, "LRANGE", "one", "0", "-1"));
+        pairs.check(ask(client, DATABASE, "LRANGE", "other", "0", "-1"));
     }
 }

@@ -38,18 +38,17 @@ final class StandaloneScripts extends StandaloneFeature {
             return;
         }
         String script = loaded.get(ThreadLocalRandom.current().nextInt(loaded.size()));
-        runs.sending();
-        Frame reply = ask(client, 0, "EVALSHA", script, "1", KEY);
+        Frame reply = ask(client, 0, "EVALSHA", script, "1", KEY, runs.sending());
         if (reply.isError()) {
             assertThat(reply.text()).doesNotStartWith("NOSCRIPT");
             runs.refused();
         } else {
-            runs.confirm(Long.parseLong(reply.text()));
+            runs.confirm(reply);
         }
     }
 
     private void load(ClusterClient client) throws IOException {
-        Frame reply = ask(client, 0, "SCRIPT", "LOAD", "return redis.call('INCR', KEYS[1]) -- " + loaded.size());
+        Frame reply = ask(client, 0, "SCRIPT", "LOAD", "return redis.call('RPUSH', KEYS[1], ARGV[1]) -- " + loaded.size());
         if (!reply.isError()) {
             loaded.add(reply.text());
         }
@@ -57,7 +56,6 @@ final class StandaloneScripts extends StandaloneFeature {
 
     @Override
     public void check(ClusterClient client) throws IOException {
-        Frame value = ask(client, 0, "GET", KEY);
-        runs.check(value instanceof Frame.Null ? 0 : Long.parseLong(value.text()));
+        runs.check(ask(client, 0, "LRANGE", KEY, "0", "-1"));
     }
 }

@@ -14,7 +14,9 @@ final class WholeScripts implements Feature {
     /** Their slots belong to three different shards at first. */
     private static final List<String> KEYS = List.of("{b}of-scripts", "{c}of-scripts", "{a}of-scripts");
     private static final int WRITES = 50;
-    private static final String SCRIPT = "for i = 2, " + WRITES + " do redis.call('INCR', KEYS[1]) end return redis.call('INCR', KEYS[1])";
+    private static final String SCRIPT =
+            "for i = 1, " + WRITES + " do redis.call('INCR', KEYS[1]) end return redis.call('RPUSH', KEYS[2], ARGV[1])";
+    private static final String RUNS = ":runs";
 
     private final Map<String, Count> counts = new TreeMap<>();
 
@@ -34,25 +36,20 @@ final class WholeScripts implements Feature {
     }
 
     private static void run(ClusterClient client, String key, Count runs) throws IOException {
-        runs.sending();
-        Frame reply = client.askFor(key, "EVAL", SCRIPT, "1", key);
+        Frame reply = client.askFor(key, "EVAL", SCRIPT, "2", key, key + RUNS, runs.sending());
         if (reply.isError()) {
             runs.refused();
         } else {
-            runs.confirm(wholeRuns(reply));
+            runs.confirm(reply);
         }
-    }
-
-    private static long wholeRuns(Frame count) {
-        long writes = count instanceof Frame.Null ? 0 : Long.parseLong(count.text());
-        assertThat(writes % WRITES).as("the writes of a script that has not run to its end").isZero();
-        return writes / WRITES;
     }
 
     @Override
     public void check(ClusterClient client) throws IOException {
         for (String key : KEYS) {
-            counts.get(key).check(wholeRuns(client.ask("GET", key)));
+            Frame runs = client.ask("LRANGE", key + RUNS, "0", "-1");
+            counts.get(key).check(runs);
+            assertThat(client.ask("GET", key).text()).as("the writes of all runs").isEqualTo(Integer.toString(WRITES * runs.items().size()));
         }
     }
 }
