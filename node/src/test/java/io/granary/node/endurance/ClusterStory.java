@@ -21,9 +21,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
- * A cluster goes through a sequence of steps while the clients of some features use it. With {@code appendfsync always} and
- * {@code cluster-write-quorum majority}, an acknowledged write is lost only with the disks of a primary and its replica. So at the end
- * the cluster has all of them.
+ * A cluster goes through a sequence of steps while the clients of some features use it. At the end, the cluster has to be whole
+ * again, and have all writes that its {@link Course} promises.
  *
  * <p>A play may begin with a silence of a primary that outlasts the node timeout. It fails if no replica is elected.
  */
@@ -34,9 +33,12 @@ final class ClusterStory {
     private static final int FIRST_STEP_MS = 300;
     /** Steps that have begun may go on for so long before the faults end. */
     private static final int LAST_STEP_MS = 300;
+    /** No simulated step begins later. Steps that wait for each other take long. */
+    private static final long STEPS_NANOS_MAX = TimeUnit.SECONDS.toNanos(25);
 
     private final Conditions conditions;
     private final TrialCluster cluster;
+    private final Director director;
     private final List<Feature> features;
     private final int restMsMax;
     private final List<String> problems = Collections.synchronizedList(new ArrayList<>());
@@ -51,6 +53,7 @@ final class ClusterStory {
         this.features = features;
         restMsMax = conditions.restMs() * features.stream().mapToInt(feature -> feature.workers().size()).sum();
         cluster = new TrialCluster(conditions, features.stream().flatMap(feature -> feature.directives().stream()).toList());
+        director = new Director(cluster);
     }
 
     /** Plays the steps, and closes the features. Returns what was wrong; the folder then has the files and logs of the nodes. */
@@ -61,7 +64,7 @@ final class ClusterStory {
                 long begun = System.nanoTime();
                 story.play(steps);
                 System.out.printf("%d steps in %d s, %d elections during a silence, features %s%n", story.timeline.size(),
-                        TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begun), story.cluster.elections(),
+                        TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begun), story.director.silences().elections(),
                         features.stream().map(feature -> feature.getClass().getSimpleName()).toList());
                 if (!story.problems.isEmpty()) {
                     story.cluster.keepFiles(folder);
@@ -82,35 +85,55 @@ final class ClusterStory {
         if (problems.isEmpty()) {
             takeWhileClientsWork(steps);
         }
+        FinalChecks checks = new FinalChecks(cluster);
         if (problems.isEmpty() && Simulation.isRunning()) {
             // a node notices only at its next ping that a peer has lost its power, and so its half of their connection
-            Pause.ms(TrialCluster.NODE_TIMEOUT_MS);
+            Pause.ms(Conditions.USUAL_TIMEOUT_MS);
             note(cluster.repair());
         }
-        FinalChecks checks = new FinalChecks(cluster, conditions.course());
+        if (problems.isEmpty() && Simulation.isRunning()) {
+            note(checks.awaitEndOfMoves());
+        }
         if (problems.isEmpty()) {
             features.forEach(feature -> ask(feature, Feature::check));
             note(checks.compareReplicas());
             note(checks.findOpenSlots());
         }
+        if (problems.isEmpty() && Simulation.isRunning()) {
+            Situations.noteWork(cluster);
+            if (features.stream().allMatch(Feature::leavesDataAtRest)) {
+                note(checks.restartAll());
+            }
+        }
         note(checks.loggedFault());
+        if (Simulation.isRunning()) {
+            note(new LoggedElections(conditions).findFault());
+        }
     }
 
     private void takeWhileClientsWork(List<Step> steps) {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
                 features.forEach(feature -> feature.workers().forEach(worker -> threads.execute(() -> work(feature, worker))));
+                if (Simulation.isRunning()) {
+                    threads.execute(() -> note(new SyncWatch(cluster).watch(() -> over)));
+                }
                 Pause.ms(FIRST_STEP_MS);
                 if (conditions.opening() != null) {
                     replacePrimary(cluster.usedSlot(conditions.opening()), conditions.opening().silence());
                 }
+                long endNanos = System.nanoTime() + STEPS_NANOS_MAX;
                 for (Step step : steps) {
+                    if (!problems.isEmpty() || Simulation.isRunning() && System.nanoTime() - endNanos > 0) {
+                        break;
+                    }
                     timeline.add(LocalTime.now(ZoneId.systemDefault()) + " " + step + " of " + cluster.ports());
                     threads.execute(() -> take(step));
-                    Pause.ms(step.pauseMs());
+                    Pause.ms(step.pauseMs() + (step.kind() == Step.Kind.LONG_SILENCE ? conditions.nodeTimeoutMs() : 0));
+                    director.turns().awaitFree();
                 }
                 Pause.ms(LAST_STEP_MS);
-                note(cluster.repair());
+                director.turns().together(() -> note(cluster.repair()));
                 awaitFirstRequests();
             } finally {
                 over = true;
@@ -132,15 +155,15 @@ final class ClusterStory {
 
     private void replacePrimary(int slot, Silence silence) {
         timeline.add(LocalTime.now(ZoneId.systemDefault()) + " " + silence + " of the primary of slot " + slot);
-        note(cluster.replacePrimary(slot, silence));
+        note(director.silences().replacePrimary(slot, silence));
     }
 
     /** An exception would only end the thread of the step, and the play would pass without it. */
     private void take(Step step) {
         try {
-            note(cluster.take(step));
+            director.take(step);
         } catch (RuntimeException failure) {
-            problems.add("the step " + step + " has failed: " + failure);
+            note("the step " + step + " has failed: " + failure);
         }
     }
 
@@ -157,7 +180,7 @@ final class ClusterStory {
 
     /** Lets a feature begin or check while the cluster is whole. */
     private void ask(Feature feature, Question question) {
-        try (ClusterClient client = new ClusterClient(cluster.ports(), cluster.usedSlots(), REPLY_MS_MAX, () -> false)) {
+        try (ClusterClient client = new ClusterClient(cluster.members(), cluster.usedSlots(), REPLY_MS_MAX, () -> false)) {
             question.ask(feature, client);
         } catch (IOException | RuntimeException | AssertionError failure) {
             note(described(feature, failure));
@@ -193,7 +216,7 @@ final class ClusterStory {
             } catch (IOException | UncheckedIOException failure) {
                 // the node has ended, and the last request may have run or not
                 boolean noticed = feature.outlivesPlannedChanges() || failure instanceof ClusterClient.UnconfirmedException;
-                if (!over && conditions.course() == Course.PLANNED && noticed) {
+                if (!over && conditions.course().isPlanned() && noticed) {
                     problems.add(feature.getClass().getSimpleName() + " has noticed a planned change: " + failure);
                 }
                 rest();

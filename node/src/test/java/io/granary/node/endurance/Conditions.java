@@ -8,12 +8,19 @@ import java.util.random.RandomGenerator;
 /**
  * How a cluster and its clients are set up for one play.
  *
- * @param directives beside those that the promises need
+ * @param directives beside those of the course
  * @param restMs between two requests, a client rests for at most so long for each client of the play; 0 for the shortest rest
  * @param opening before all steps, the primary of this step's slot falls silent, and a replica has to replace it; null for no such check
  */
-record Conditions(Course course, int replicasEach, List<String> directives, int restMs, Step opening) {
+record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs, List<String> directives, int restMs, Step opening) {
 
+    static final int USUAL_TIMEOUT_MS = 3000;
+    static final int DEFAULT_TIMEOUT_MS = 15_000;
+    /** With fewer shards, the others are no majority that could replace a silent primary. */
+    static final int SHARDS_FOR_ELECTIONS = 3;
+
+    /** So long that no node counts as failed because the machine of the test is busy. */
+    private static final int CALM_TIMEOUT_MS = 60_000;
     /** Each row has a directive and some values. No value takes back a promise. */
     private static final List<List<String>> CHOICES = List.of(
             List.of("--io-threads", "1", "2", "3"),
@@ -23,22 +30,55 @@ record Conditions(Course course, int replicasEach, List<String> directives, int 
             List.of("--aof-use-rdb-preamble", "yes", "no"),
             List.of("--auto-aof-rewrite-min-size", "8kb", "64mb"),
             List.of("--cluster-require-full-coverage", "yes", "no"));
+    /** These let a few keys behave as many do: snapshots take time, and compaction has work. */
+    private static final List<List<String>> SCALES = List.of(
+            List.of("--rdb-key-save-delay", "0", "300", "2000"),
+            List.of("--key-load-delay", "0", "0", "300"),
+            List.of("--active-defrag-ignore-bytes", "1", "1", "4mb"),
+            List.of("--active-defrag-max-scan-fields", "10", "1000"));
+    private static final List<Integer> SHARDS = List.of(1, 2, 3, 3, 3, 3, 3, 4, 5);
     /** A replica hides what the disk of its primary has lost. */
-    private static final List<Integer> REPLICAS = List.of(0, 0, 1, 1, 1, 2);
-    private static final List<Integer> RESTS_MS = List.of(3, 10, 30);
+    private static final List<Integer> REPLICAS = List.of(0, 1, 1, 1, 2, 2);
+    /** The time of a play grows faster than the number of its nodes. */
+    private static final int NODES_MAX = 10;
+    private static final List<Integer> RESTS_MS = List.of(3, 10, 10, 30, 30);
+    /** The time of a play also grows with its virtual time, so a short timeout gives more elections for it. */
+    private static final List<Integer> TIMEOUTS_MS = List.of(1000, 1000, USUAL_TIMEOUT_MS);
+    private static final int PLAYS_PER_PLAIN = 3;
     private static final int PLAYS_PER_OPENING = 4;
 
     /** The conditions of all plays in real time. */
     static Conditions usual(Course course, List<Step> steps) {
-        return new Conditions(course, 1, List.of(), 0, course == Course.PLANNED ? null : steps.getFirst());
+        return new Conditions(course, SHARDS_FOR_ELECTIONS, 1, course.isPlanned() ? CALM_TIMEOUT_MS : USUAL_TIMEOUT_MS, List.of(), 0,
+                course.isPlanned() ? null : steps.getFirst());
     }
 
     static Conditions random(Course course, List<Step> steps, List<Feature> features, RandomGenerator random) {
+        List<String> directives = new ArrayList<>(choose(SCALES, random));
+        // some plays with the default settings have no other ones at all
+        boolean plain = course.hasDefaults() && random.nextInt(PLAYS_PER_PLAIN) == 0;
+        if (!plain) {
+            directives.addAll(choose(CHOICES, random));
+        }
+        if (course == Course.WITHOUT_QUORUM && random.nextBoolean()) {
+            directives.addAll(List.of("--appendfsync", "always"));
+        }
+        int shards = any(SHARDS, random);
+        int fewest = course.reliesOnMemory() || features.stream().anyMatch(Feature::needsReplicas) ? 1 : 0;
+        int replicasEach = Math.clamp(any(REPLICAS, random), fewest, NODES_MAX / shards - 1);
+        boolean opens = !course.isPlanned() && shards >= SHARDS_FOR_ELECTIONS && replicasEach > 0 && random.nextInt(PLAYS_PER_OPENING) == 0;
+        int nodeTimeoutMs = plain ? DEFAULT_TIMEOUT_MS : course.isPlanned() ? CALM_TIMEOUT_MS : any(TIMEOUTS_MS, random);
+        return new Conditions(course, shards, replicasEach, nodeTimeoutMs, directives, any(RESTS_MS, random),
+                opens ? steps.getFirst() : null);
+    }
+
+    private static List<String> choose(List<List<String>> rows, RandomGenerator random) {
         List<String> directives = new ArrayList<>();
-        CHOICES.forEach(row -> directives.addAll(List.of(row.getFirst(), row.get(random.nextInt(1, row.size())))));
-        int fewest = course == Course.WITHOUT_FILES || features.stream().anyMatch(Feature::needsReplicas) ? 1 : 0;
-        int replicasEach = Math.max(fewest, REPLICAS.get(random.nextInt(REPLICAS.size())));
-        Step opening = replicasEach > 0 && random.nextInt(PLAYS_PER_OPENING) == 0 ? usual(course, steps).opening : null;
-        return new Conditions(course, replicasEach, directives, RESTS_MS.get(random.nextInt(RESTS_MS.size())), opening);
+        rows.forEach(row -> directives.addAll(List.of(row.getFirst(), row.get(random.nextInt(1, row.size())))));
+        return directives;
+    }
+
+    private static int any(List<Integer> values, RandomGenerator random) {
+        return values.get(random.nextInt(values.size()));
     }
 }

@@ -1,50 +1,128 @@
 package io.granary.node.endurance;
 
+import static io.granary.node.endurance.Step.Kind.BGSAVE;
+import static io.granary.node.endurance.Step.Kind.BLACKOUT;
+import static io.granary.node.endurance.Step.Kind.FAILOVER;
+import static io.granary.node.endurance.Step.Kind.FORCED_FAILOVER;
+import static io.granary.node.endurance.Step.Kind.FULL_DISK;
+import static io.granary.node.endurance.Step.Kind.JOIN;
+import static io.granary.node.endurance.Step.Kind.KILL;
+import static io.granary.node.endurance.Step.Kind.LAG;
+import static io.granary.node.endurance.Step.Kind.LEAVE;
+import static io.granary.node.endurance.Step.Kind.LONG_SILENCE;
+import static io.granary.node.endurance.Step.Kind.LOST_DATA;
+import static io.granary.node.endurance.Step.Kind.LOST_DISK;
+import static io.granary.node.endurance.Step.Kind.MOVE_SLOTS;
+import static io.granary.node.endurance.Step.Kind.MOVE_SLOTS_THERE_AND_BACK;
+import static io.granary.node.endurance.Step.Kind.NO_NEW_CONNECTIONS;
+import static io.granary.node.endurance.Step.Kind.POWER_LOSS;
+import static io.granary.node.endurance.Step.Kind.RESET;
+import static io.granary.node.endurance.Step.Kind.REWRITE;
+import static io.granary.node.endurance.Step.Kind.SHORT_SILENCE;
+import static io.granary.node.endurance.Step.Kind.SLOW_DISK;
+import static io.granary.node.endurance.Step.Kind.SLOW_LINK;
+import static io.granary.node.endurance.Step.Kind.SLOW_THREADS;
+import static io.granary.node.endurance.Step.Kind.SPLIT;
+import static io.granary.node.endurance.Step.Kind.TURN_OFF;
+import static io.granary.node.endurance.Step.Kind.TURN_ON;
+
+import io.granary.node.endurance.feature.Safety;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 
-/** What may happen to a cluster during a story. */
+/** What may happen to a cluster during a story, and with which settings. docs/operating/promises.md says what the cluster then keeps. */
 public enum Course {
 
-    /** All faults. The nodes always have an append-only file, and find all writes in it. */
-    WITH_FILES(EnumSet.of(Step.Kind.REWRITE, Step.Kind.BGSAVE, Step.Kind.FULL_DISK, Step.Kind.SLOW_DISK, Step.Kind.KILL,
-            Step.Kind.POWER_LOSS, Step.Kind.FAILOVER, Step.Kind.MOVE_SLOTS, Step.Kind.MOVE_SLOTS_THERE_AND_BACK, Step.Kind.SHORT_SILENCE,
-            Step.Kind.LONG_SILENCE)),
+    /** All faults, with a quorum. The nodes always have an append-only file, and find all writes in it. */
+    WITH_FILES(REWRITE, BGSAVE, FULL_DISK, SLOW_DISK, KILL, POWER_LOSS, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, SHORT_SILENCE,
+            LONG_SILENCE),
 
     /** The same, and one replica runs the last release. */
-    WITH_LAST_RELEASE(WITH_FILES.steps),
+    WITH_LAST_RELEASE(WITH_FILES),
+
+    /** As {@link #WITH_FILES}, and nodes join, leave and lose their disks. */
+    WITH_CHANGING_NODES(WITH_FILES, JOIN, LEAVE, LOST_DATA, LOST_DISK),
 
     /**
      * The nodes may turn their append-only files off. Then only their memory has all writes, and no node is killed before the cluster is
      * whole again.
      */
-    WITHOUT_FILES(EnumSet.of(Step.Kind.TURN_OFF, Step.Kind.TURN_ON, Step.Kind.REWRITE, Step.Kind.BGSAVE, Step.Kind.SLOW_DISK,
-            Step.Kind.KILL, Step.Kind.FAILOVER, Step.Kind.MOVE_SLOTS, Step.Kind.MOVE_SLOTS_THERE_AND_BACK, Step.Kind.SHORT_SILENCE,
-            Step.Kind.LONG_SILENCE)),
+    WITHOUT_FILES(TURN_OFF, TURN_ON, REWRITE, BGSAVE, SLOW_DISK, KILL, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, SHORT_SILENCE,
+            LONG_SILENCE),
+
+    /** All faults, with append-only files but no quorum. No slot moves, because a replica that is down would miss its keys. */
+    WITHOUT_QUORUM(REWRITE, BGSAVE, FULL_DISK, SLOW_DISK, KILL, POWER_LOSS, FAILOVER, SHORT_SILENCE, LONG_SILENCE),
+
+    /** The default settings, and one fault at a time. */
+    WITH_DEFAULTS(BGSAVE, KILL, POWER_LOSS, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, SHORT_SILENCE, LONG_SILENCE),
 
     /** What operators do while all is well. Some clients notice nothing. */
-    PLANNED(EnumSet.of(Step.Kind.REWRITE, Step.Kind.BGSAVE, Step.Kind.FAILOVER, Step.Kind.MOVE_SLOTS,
-            Step.Kind.MOVE_SLOTS_THERE_AND_BACK));
+    PLANNED(REWRITE, BGSAVE, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK),
 
-    private final Set<Step.Kind> steps;
+    /** The same with the default settings, and nodes join and leave. */
+    PLANNED_WITH_DEFAULTS(PLANNED, JOIN, LEAVE);
 
-    Course(Set<Step.Kind> steps) {
-        this.steps = steps;
+    @SuppressWarnings("ImmutableEnumChecker") // only the constructors change it
+    private final Set<Step.Kind> steps = EnumSet.noneOf(Step.Kind.class);
+
+    Course(Step.Kind... steps) {
+        this.steps.addAll(List.of(steps));
+    }
+
+    Course(Course base, Step.Kind... further) {
+        this(further);
+        steps.addAll(base.steps);
     }
 
     Set<Step.Kind> steps() {
-        return steps;
+        return EnumSet.copyOf(steps);
     }
 
     /** A simulation has further faults. */
     Set<Step.Kind> simulatedSteps() {
-        Set<Step.Kind> all = EnumSet.copyOf(steps);
-        if (this != PLANNED) {
-            all.addAll(EnumSet.of(Step.Kind.RESET, Step.Kind.SLOW_LINK, Step.Kind.SLOW_THREADS, Step.Kind.NO_NEW_CONNECTIONS));
+        Set<Step.Kind> all = steps();
+        if (!isPlanned()) {
+            all.addAll(EnumSet.of(RESET, SLOW_LINK, SLOW_THREADS, NO_NEW_CONNECTIONS, SPLIT, LAG, FORCED_FAILOVER));
         }
-        if (steps.contains(Step.Kind.POWER_LOSS)) {
-            all.add(Step.Kind.BLACKOUT);
+        if (steps.contains(POWER_LOSS) && !hasDefaults()) {
+            all.add(BLACKOUT);
+        }
+        if (steps.contains(LEAVE)) {
+            // the order would be safe only as long as no further replica joins
+            all.remove(FORCED_FAILOVER);
         }
         return all;
+    }
+
+    boolean isPlanned() {
+        return this == PLANNED || this == PLANNED_WITH_DEFAULTS;
+    }
+
+    boolean hasDefaults() {
+        return this == WITH_DEFAULTS || this == PLANNED_WITH_DEFAULTS;
+    }
+
+    boolean hasQuorum() {
+        return !hasDefaults() && this != WITHOUT_QUORUM;
+    }
+
+    /** Whether a node that ends loses writes that only the other nodes of its shard can bring back. */
+    boolean reliesOnMemory() {
+        return this == WITHOUT_FILES || this == WITH_DEFAULTS;
+    }
+
+    /** Which writes the cluster has to keep. */
+    Safety safety() {
+        return this == WITH_DEFAULTS ? Safety.ON_ALL_NODES : this == WITHOUT_QUORUM ? Safety.ON_ALL_DISKS : Safety.ACKNOWLEDGED;
+    }
+
+    List<String> directives() {
+        if (hasDefaults()) {
+            // an embedded node has other values than a server
+            return List.of("--save", "3600 1 300 100 60 10000", "--repl-diskless-sync-delay", "5");
+        }
+        return hasQuorum() ? List.of("--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority")
+                : List.of("--appendonly", "yes");
     }
 }

@@ -3,6 +3,7 @@ package io.granary.node.endurance;
 import static io.granary.node.endurance.TrialCluster.ask;
 
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -11,59 +12,91 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** What must hold for the nodes of a cluster at the end of each play, whichever features it had. */
-record FinalChecks(TrialCluster cluster, Course course) {
+/** What must hold for the nodes of a cluster at the end of each play. Each check returns what is wrong, or null. */
+record FinalChecks(TrialCluster cluster) {
 
-    private static final long WAIT_SECONDS = 10;
+    /** With {@code appendfsync everysec}, a write is on the disk after this time. */
+    private static final int SYNCED_MS = 2500;
 
-    /**
-     * No slot is migrating or importing, because the steps move only whole slots. Returns what is wrong. A node opens a slot on purpose if
-     * it finds the keys of another node in an old snapshot, and the last release also does so after a kill.
-     */
+    /** No slot is migrating or importing, because the steps move only whole slots. The last release may open one after a kill. */
     String findOpenSlots() {
-        boolean open = course != Course.WITHOUT_FILES && course != Course.WITH_LAST_RELEASE
+        boolean open = cluster.conditions().course() != Course.WITH_LAST_RELEASE
                 && cluster.runningViews().anyMatch(view -> !view.importing().isEmpty() || !view.migrating().isEmpty());
-        return open ? "a node has an open slot" + cluster.views() : null;
+        return open ? "a node has an open slot" + cluster.health().views() : null;
     }
 
-    /** Each replica has the data of its primary. Returns what is wrong. */
+    String awaitEndOfMoves() {
+        return new SlotMoves(cluster).awaitEnd() ? null : "a slot move does not end" + cluster.health().views();
+    }
+
+    /** Each replica has the data of its primary. */
     String compareReplicas() {
-        List<Integer> ports = cluster.ports();
-        for (int replica : ports) {
-            String name = primaryOf(replica);
-            if (name != null) {
-                int primary = ports.stream().filter(port -> ask(port, "CLUSTER", "MYID").equals(name)).findFirst().orElseThrow();
-                long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
-                while (!haveSameData(primary, replica)) {
-                    if (System.nanoTime() - deadline > 0) {
-                        return "replica " + replica + " has other data than its primary " + primary + cluster.views();
-                    }
-                    Pause.ms(10);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TrialCluster.WAIT_SECONDS);
+        for (int replica : cluster.members()) {
+            for (int attempt = 0; !equalsItsPrimary(replica); attempt++) {
+                if (System.nanoTime() - deadline > 0) {
+                    return "replica " + replica + " has other data than its primary: "
+                            + Content.of(replica).differenceFrom(Content.of(primaryOf(replica))) + cluster.health().views();
                 }
+                Pause.afterAttempt(attempt);
             }
         }
         return null;
     }
 
-    /** The name of the primary that a node follows; null if it follows none. */
-    private static String primaryOf(int port) {
-        String line = ask(port, "CLUSTER", "NODES").lines().filter(each -> each.contains("myself,slave")).findFirst().orElse(null);
-        return line == null ? null : line.split(" ")[3];
+    private static boolean equalsItsPrimary(int port) {
+        int primary = primaryOf(port);
+        return primary == port || Content.of(primary).isSameAs(Content.of(port));
     }
 
-    /** Two equal errors prove nothing. */
-    private static boolean haveSameData(int one, int other) {
-        String digest = ask(one, "DEBUG", "DIGEST");
-        return digest.matches("\\p{XDigit}{40}") && digest.equals(ask(other, "DEBUG", "DIGEST"));
+    /** The node itself if it follows none. */
+    private static int primaryOf(int port) {
+        return (int) Health.numbers(ask(port, "INFO", "replication"), "master_port:").findFirst().orElse(port);
     }
 
-    /** The first internal fault that a node has logged; null if there is none. Only such a message has a stack trace. */
+    /** All nodes lose their power when their files are complete. Afterwards, the cluster has the same data. */
+    String restartAll() {
+        Course course = cluster.conditions().course();
+        if (course == Course.WITHOUT_FILES) {
+            // a node would start from its append-only file, which it may have turned off
+            return null;
+        }
+        List<Content> before = contentOfPrimaries();
+        if (course.hasDefaults()) {
+            cluster.forAllMembers(FinalChecks::save);
+        } else if (!course.hasQuorum()) {
+            Pause.ms(SYNCED_MS);
+        }
+        Simulation.note("all nodes restart from their files");
+        cluster.forAllMembers(port -> cluster.end(port, true));
+        cluster.forAllMembers(cluster::start);
+        String problem = cluster.repair();
+        if (problem != null) {
+            return "after the restart of all nodes, " + problem;
+        }
+        List<Content> after = contentOfPrimaries();
+        return before.equals(after) ? compareReplicas() : "the restart of all nodes has changed their data from " + before + " to " + after;
+    }
+
+    /** The node refuses this while it writes another snapshot. */
+    private static void save(int port) {
+        for (int attempt = 0; !ask(port, "SAVE").equals("OK"); attempt++) {
+            Pause.afterAttempt(attempt);
+        }
+    }
+
+    /** In an order that a failover does not change. */
+    private List<Content> contentOfPrimaries() {
+        return cluster.members().stream().filter(port -> primaryOf(port) == port).map(Content::of).sorted(Content.BY_DIGEST).toList();
+    }
+
+    /** The first internal fault that a node has logged: a message with a stack trace, or a replica's error in the stream of its primary. */
     String loggedFault() throws IOException {
         try (Stream<Path> folders = Files.list(cluster.directory())) {
             for (Path folder : folders.sorted().toList()) {
                 List<String> lines = Files.readAllLines(folder.resolve("log"), StandardCharsets.ISO_8859_1);
                 for (int i = 2; i < lines.size(); i++) {
-                    if (lines.get(i).startsWith("\tat ")) {
+                    if (lines.get(i).startsWith("\tat ") || lines.get(i).contains("== CRITICAL ==")) {
                         return "node " + folder.getFileName() + " has logged a fault: " + String.join("\n", lines.subList(i - 2, i + 1));
                     }
                 }

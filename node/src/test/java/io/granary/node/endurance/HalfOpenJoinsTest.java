@@ -17,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 class HalfOpenJoinsTest {
 
     private static final int SETTLE_MS = 1000;
+    private static final int DOWN_MS = 100;
 
     private TrialCluster cluster;
     /** The standalone port of a node that is not the owner. */
@@ -24,7 +25,7 @@ class HalfOpenJoinsTest {
 
     @BeforeEach
     void start() {
-        cluster = new TrialCluster(new Conditions(Course.WITH_FILES, 0, List.of(), 0, null), List.of("--cluster-node-timeout", "15000"));
+        cluster = new TrialCluster(new Conditions(Course.WITH_FILES, 3, 0, Conditions.DEFAULT_TIMEOUT_MS, List.of(), 0, null), List.of());
         port = NodePorts.next();
         try (Wire operator = Wire.to(cluster.ports().getLast())) {
             assertThat(operator.ask("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
@@ -60,7 +61,7 @@ class HalfOpenJoinsTest {
     /** Before that, the other node has time to prepare its connections, and all requests reach the owner. */
     private void restartOwner() {
         Pause.ms(SETTLE_MS);
-        assertThat(cluster.take(Step.at(Step.Kind.POWER_LOSS, 0))).isNull();
+        cluster.restart(cluster.ports().getFirst(), true, () -> Pause.ms(DOWN_MS));
         assertThat(cluster.repair()).isNull();
     }
 }

@@ -112,7 +112,7 @@ final class Moments {
     }
 
     /** The hosts of nodes are named by their ports. */
-    private static boolean isNode(Host host) {
+    static boolean isNode(Host host) {
         return Character.isDigit(host.name().charAt(0));
     }
 }

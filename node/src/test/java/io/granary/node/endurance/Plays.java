@@ -1,6 +1,7 @@
 package io.granary.node.endurance;
 
 import io.granary.node.endurance.feature.Feature;
+import io.granary.node.endurance.feature.Features;
 import io.granary.node.simulation.Folders;
 import io.granary.node.simulation.Simulation;
 import io.granary.slots.tier.Tier;
@@ -25,6 +26,9 @@ public final class Plays {
 
     private static final int STEPS = 25;
     private static final int SEEDS_OF_SOAK = 20;
+    private static final List<Course> OF_PRODUCTION = List.of(Course.WITH_DEFAULTS, Course.WITH_FILES, Course.WITHOUT_QUORUM,
+            Course.WITH_CHANGING_NODES, Course.PLANNED_WITH_DEFAULTS, Course.WITH_FILES, Course.WITHOUT_QUORUM, Course.WITH_FILES,
+            Course.WITHOUT_FILES);
 
     private Plays() {}
 
@@ -42,6 +46,12 @@ public final class Plays {
         Conditions conditions = Conditions.random(course, steps, chosen, random);
         Simulation.note(conditions.toString());
         requireNone(ClusterStory.play(folder, conditions, chosen, Simulation.steps(steps)));
+    }
+
+    /** Plays the seed of the running simulation with a cluster under the load of production. Seeds in a row take turns with the courses. */
+    static void simulateProduction(Path folder) throws IOException {
+        Course course = OF_PRODUCTION.get(Math.floorMod(Simulation.seed(), OF_PRODUCTION.size()));
+        simulateCluster(folder, course, random -> Features.production(course.safety(), course.hasQuorum(), random));
     }
 
     private static void requireNone(List<String> problems) {

@@ -18,6 +18,11 @@ record Shards(EmbeddedCluster cluster) {
         return viewsOfPrimaries().map(Shards::ports).filter(shard -> shard.contains(port)).findFirst().orElse(List.of());
     }
 
+    /** Null if the node is down, or no primary. */
+    ClusterView viewOfPrimary(int port) {
+        return viewsOfPrimaries().filter(view -> view.myself().knownPort() == port).findFirst().orElse(null);
+    }
+
     private Stream<ClusterView> viewsOfPrimaries() {
         return cluster.nodes().stream().filter(EmbeddedNode::isRunning).map(EmbeddedNode::view).filter(view -> view.myself().isPrimary());
     }

@@ -2,6 +2,7 @@ package io.granary.node.endurance;
 
 import io.granary.node.endurance.feature.Features;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -15,10 +16,30 @@ class SimulatedStepsTest {
         Plays.simulateNode(folder);
     }
 
-    @Simulated(seeds = 2)
+    @Simulated
     void aClusterKeepsItsPromises(@TempDir Path folder) throws IOException {
         Plays.simulateCluster(folder, Course.WITH_FILES, Features::few);
         Situations.count();
+    }
+
+    /** With the default settings, with files, and with a quorum; also while nodes join, leave and lose their disks. */
+    @Simulated(seeds = 2)
+    void aClusterKeepsItsPromisesInProduction(@TempDir Path folder) throws IOException {
+        Plays.simulateProduction(folder);
+        Situations.count();
+        Situations.countOfProduction();
+    }
+
+    /** The mix for long runs. It gives most of the time to the plays that find most. */
+    @Simulated
+    @Tag("soak")
+    void anyPlay(@TempDir Path folder) throws IOException {
+        switch (Math.floorMod(Simulation.seed(), 10)) {
+            case 0 -> aNodeKeepsItsPromises(folder);
+            case 3 -> aClusterKeepsItsPromises(folder);
+            case 6 -> theRepliesOfAClusterAreLinearizable(folder);
+            default -> aClusterKeepsItsPromisesInProduction(folder);
+        }
     }
 
     @Simulated

@@ -5,6 +5,8 @@ import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Simulation.Line;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /** The rare situations that plays of a cluster have to reach, as the logs of the nodes show them. */
@@ -14,6 +16,9 @@ final class Situations {
     private static final String ELECTION = "Failover election won";
     private static final String MOVE_BEGINS = "Slot migration initiated|New slot import job";
     private static final String MOVE_ENDS = "finished\\. State";
+    /** Fields of INFO, and what they show. */
+    private static final Map<String, String> WORK = new TreeMap<>(Map.of("expired_keys", "has expired keys",
+            "evicted_keys", "has evicted keys", "active_defrag_key_hits", "has compacted keys"));
 
     private final List<Line> lines = Simulation.lines();
 
@@ -35,6 +40,27 @@ final class Situations {
         Simulation.count("a pause beyond the node timeout", log.inOrder("stood still for longer"));
         Simulation.count("a refused vote", log.inOrder("Failover auth denied"));
         Simulation.count("slots that their source takes back", log.inOrder("Taking back slots"));
+    }
+
+    /** What only {@link Plays#simulateProduction} reaches. */
+    static void countOfProduction() {
+        Situations log = new Situations();
+        Simulation.count("an election during a split", log.during("step SPLIT", "the split ends", ELECTION, false));
+        Simulation.count("a history that has diverged", log.inOrder("Requested offset for second ID"));
+        Simulation.count("a primary that has lost its data", log.inOrder("the data files of", "started without all of its data"));
+        Simulation.count("a lost disk that is replaced", log.inOrder("the disk of", "has joined as a replica"));
+        Simulation.count("a node that leaves", log.inOrder("step LEAVE", "has left the cluster"));
+        Simulation.count("a new primary that gets slots", log.inOrder("has joined as a primary", "Claiming slots"));
+        WORK.values().forEach(work -> Simulation.count("a node that " + work, log.inOrder(work)));
+    }
+
+    /** Notes the work that nodes count but do not log. */
+    static void noteWork(TrialCluster cluster) {
+        for (int port : cluster.members()) {
+            String stats = TrialCluster.ask(port, "INFO", "stats");
+            WORK.forEach((field, text) -> Health.numbers(stats, "\n" + field + ":").filter(count -> count > 0)
+                    .forEach(count -> Simulation.note(port + " " + text + ": " + count)));
+        }
     }
 
     /**

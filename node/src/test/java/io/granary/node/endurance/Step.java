@@ -11,7 +11,7 @@ import java.util.random.RandomGenerator;
  *
  * @param node which node of a cluster it concerns, as any number
  * @param silence how the node falls silent, if the step is a silence
- * @param pauseMs how long after the beginning of this step the next one begins
+ * @param pauseMs how long after the beginning of this step the next one begins; after a long silence, in addition to the node timeout
  * @param slot {@link #ANY_SLOT}, or in a simulation one of the slots that clients use, as any number. The node is then one of its shard
  * @param moment for which of the {@link Moments} of a simulation the step waits
  * @param promotes whether an operator orders a failover in the same shard soon. A replica shows what it has missed only as a primary
@@ -44,7 +44,18 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
         LONG_SILENCE(1),
         RESET(2), SLOW_LINK(2), SLOW_THREADS(2), NO_NEW_CONNECTIONS(2),
         /** All nodes lose their power at once. */
-        BLACKOUT(1);
+        BLACKOUT(1),
+        /** The network divides the nodes into two groups. */
+        SPLIT(2),
+        /** A replica falls behind, and then its primary fails. */
+        LAG(3),
+        /** A primary falls silent, and an operator does not wait for the node timeout. */
+        FORCED_FAILOVER(3),
+        JOIN(2), LEAVE(1),
+        /** A node loses all files but nodes.conf. */
+        LOST_DATA(2),
+        /** A node loses all files, and an operator adds it as a new node. */
+        LOST_DISK(1);
 
         /** The steps of a node that is alone. */
         static final Set<Kind> OF_ONE_NODE = EnumSet.range(TURN_OFF, SHUTDOWN);
@@ -52,10 +63,21 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
         /** The faults whose effect depends most on their moment. */
         private static final Set<Kind> SUDDEN = EnumSet.of(KILL, POWER_LOSS, BLACKOUT, SHORT_SILENCE, RESET);
 
+        private static final Set<Kind> OF_OPERATORS =
+                EnumSet.of(REWRITE, BGSAVE, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, JOIN, LEAVE);
+
         private final int weight;
 
         Kind(int weight) {
             this.weight = weight;
+        }
+
+        boolean isFault() {
+            return !OF_OPERATORS.contains(this);
+        }
+
+        private boolean hasSilence() {
+            return this == SHORT_SILENCE || this == LONG_SILENCE || this == LAG || this == FORCED_FAILOVER;
         }
     }
 
@@ -93,7 +115,7 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
         List<Step> steps = new ArrayList<>();
         for (int i = 0; i < length; i++) {
             Kind kind = choices.get(random.nextInt(choices.size()));
-            int pauseMs = kind == Kind.LONG_SILENCE ? TrialCluster.NODE_TIMEOUT_MS + random.nextInt(ELECTION_MS_MAX)
+            int pauseMs = kind == Kind.LONG_SILENCE ? random.nextInt(ELECTION_MS_MAX)
                     : random.nextBoolean() ? random.nextInt(4) : random.nextInt(PAUSE_MS_MAX + 1);
             int node = random.nextInt(NODES);
             Silence silence = Silence.values()[random.nextInt(Silence.values().length)];
@@ -118,12 +140,12 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
                 step.kind == Kind.LONG_SILENCE ? step.pauseMs : stretch * step.pauseMs,
                 random.nextDouble() < SHARE_WITH_ANY_SLOT ? ANY_SLOT : firstSlot + random.nextInt(slots),
                 Moment.random(step.kind, random),
-                !Course.PLANNED.steps().contains(step.kind) && random.nextDouble() < PROMOTING_SHARE_OF_FAULTS)).toList();
+                step.kind.isFault() && random.nextDouble() < PROMOTING_SHARE_OF_FAULTS)).toList();
     }
 
     @Override
     public String toString() {
-        return kind + (kind == Kind.SHORT_SILENCE || kind == Kind.LONG_SILENCE ? " " + silence : "") + " " + node
+        return kind + (kind.hasSilence() ? " " + silence : "") + " " + node
                 + (slot == ANY_SLOT ? "" : " of shard " + slot) + moment.text + (promotes ? ", then a failover" : "");
     }
 }

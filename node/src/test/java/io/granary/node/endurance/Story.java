@@ -145,9 +145,7 @@ final class Story {
                     diskFailed = true;
                     disk.failNextSync();
                 }
-                case KILL, POWER_LOSS, SHUTDOWN, FAILOVER, MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, SHORT_SILENCE, LONG_SILENCE, RESET,
-                        SLOW_LINK, SLOW_THREADS, NO_NEW_CONNECTIONS, BLACKOUT ->
-                    throw new IllegalArgumentException(kind + " is no change");
+                default -> throw new IllegalArgumentException(kind + " is no change");
             }
         } catch (IOException | UncheckedIOException _) {
             // the node has ended meanwhile

@@ -1,6 +1,7 @@
 package io.granary.node.endurance;
 
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Folders;
 import io.granary.node.simulation.Simulation;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReadWriteLock;
@@ -134,6 +136,17 @@ public final class TrialDisk implements Disk {
         }
         forget(namings.subList(0, kept));
         namings.clear();
+    }
+
+    /** All files in a folder are lost, except those with the given names. Call this after {@link #cut}. */
+    synchronized void erase(Path folder, Set<String> kept) {
+        durable.keySet().removeIf(file -> !kept.contains(file.getFileName().toString()));
+        namings.clear();
+        try {
+            list(folder).stream().filter(name -> !kept.contains(name)).map(folder::resolve).forEach(Folders::delete);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     private static void forget(List<Naming> made) throws IOException {

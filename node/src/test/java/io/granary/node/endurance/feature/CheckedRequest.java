@@ -106,6 +106,12 @@ record CheckedRequest(String key, List<List<String>> commands, Action intent, Fu
         return appending(key, List.of("INCR", key), name);
     }
 
+    /** The reply also has the CLUSTER INFO of the node. */
+    static CheckedRequest incrementWithInfo(String key) {
+        return new CheckedRequest(key, transaction(List.of("INCR", key), List.of("CLUSTER", "INFO")), new Action.Append("", 0),
+                reply -> new Action.Append("", number(reply.items().getFirst())));
+    }
+
     /** A write that leaves the number as it is. */
     static CheckedRequest addZero(String key) {
         return measuring(key, List.of("INCRBY", key, "0"));

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -28,7 +29,7 @@ public final class ClusterClient implements AutoCloseable {
 
     /** The beginnings of errors that drivers and applications answer with another attempt. */
     private static final List<String> NOT_DONE = List.of(
-            "CLUSTERDOWN", "TRYAGAIN", "LOADING", "MASTERDOWN", "NOREPLICAS", "READONLY", "MISCONF",
+            "CLUSTERDOWN", "TRYAGAIN", "LOADING", "MASTERDOWN", "NOREPLICAS", "READONLY", "MISCONF", "UNBLOCKED",
             "ERR Script attempted to execute a command while the cluster is down");
     /** Stands before such an error if EXEC itself gets it. */
     private static final String REFUSED_EXEC = "EXECABORT Transaction discarded because of: ";
@@ -156,12 +157,32 @@ public final class ClusterClient implements AutoCloseable {
 
     /** Runs requests on the keys of one slot as a transaction. Returns their replies, which contain no error. */
     List<Frame> transaction(int database, String key, String[]... requests) throws IOException {
-        List<List<byte[]>> all = new ArrayList<>(List.of(request("MULTI")));
-        Arrays.stream(requests).map(ClusterClient::request).forEach(all::add);
-        all.add(request("EXEC"));
-        List<Frame> replies = askAll(database, key, all);
+        List<Frame> replies = askAll(database, key, asTransaction(List.of(requests)));
         if (replies.getLast() instanceof Frame.Array results && results.items().stream().noneMatch(Frame::isError)) {
             return results.items();
+        }
+        throw new AssertionError("a transaction has failed: " + replies);
+    }
+
+    private static List<List<byte[]>> asTransaction(List<String[]> requests) {
+        List<List<byte[]>> all = new ArrayList<>(List.of(request("MULTI")));
+        requests.stream().map(ClusterClient::request).forEach(all::add);
+        all.add(request("EXEC"));
+        return all;
+    }
+
+    /** Watches a string, and returns its value. */
+    Frame watch(String key) throws IOException {
+        return askAll(0, key, List.of(request("UNWATCH"), request("WATCH", key), request("GET", key))).getLast();
+    }
+
+    /** Runs a transaction at the node that watches the key. Returns the replies of its requests; none if it has not run. */
+    List<Frame> transactionIfUnchanged(String key, List<String[]> requests) throws IOException {
+        List<Frame> replies = Objects.requireNonNull(send(new Place(lastOwnerOf(key), 0), asTransaction(requests)));
+        if (replies.getLast() instanceof Frame.Array results) {
+            return results.items();
+        } else if (replies.getLast() instanceof Frame.Null || refusal(replies) != null) {
+            return List.of();
         }
         throw new AssertionError("a transaction has failed: " + replies);
     }

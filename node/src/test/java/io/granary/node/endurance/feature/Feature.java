@@ -29,6 +29,11 @@ public interface Feature extends AutoCloseable {
         return false;
     }
 
+    /** Whether no key changes by itself after {@link #check}. Then all nodes restart from their files, and must have the same data. */
+    default boolean leavesDataAtRest() {
+        return false;
+    }
+
     /** Prepares the cluster, before the first step. */
     default void begin(ClusterClient client) throws IOException {}
 

@@ -19,6 +19,8 @@ public final class Features {
     public static final int SEEDS_FOR_ALL = 2;
 
     private static final int FEW_MAX = 4;
+    private static final int PLAYS_PER_FULL_CACHE = 4;
+    private static final int PLAYS_PER_PLAIN_READS = 4;
 
     private Features() {}
 
@@ -73,6 +75,28 @@ public final class Features {
     /** Only the clients of histories, which then have the whole processor, with or without {@code cluster-linearizable-reads}. */
     public static List<Feature> histories(boolean linearizableReads) {
         return List.of(new Histories(linearizableReads));
+    }
+
+    /**
+     * What most applications do, in one to three slots. These features know which writes may be lost, and need no particular node.
+     *
+     * @param quorum whether the cluster has a write quorum
+     */
+    public static List<Feature> production(Safety safety, boolean quorum, RandomGenerator random) {
+        boolean evicts = random.nextInt(PLAYS_PER_FULL_CACHE) == 0;
+        List<String> tags = new ArrayList<>(List.of("{a}", "{b}", "{c}"));
+        Collections.shuffle(tags, random);
+        Load load = new Load(tags.subList(0, evicts ? 1 : 1 + random.nextInt(tags.size())), safety, evicts);
+        List<Feature> chosen = new ArrayList<>(List.of(new VersionedValues(load), new KeysWrittenOnce(load),
+                new ReplacedPrimaries(quorum && random.nextInt(PLAYS_PER_PLAIN_READS) > 0)));
+        Stream.of(new ExpiringKeys(load), new Queues(load)).filter(_ -> random.nextBoolean()).forEach(chosen::add);
+        if (evicts) {
+            chosen.add(new FullCache(load, random));
+        }
+        // its check comes last, because it waits until all expired keys are deleted
+        chosen.add(new RandomCommands(load));
+        String named = System.getProperty("granary.features");
+        return named == null ? chosen : named(chosen, named);
     }
 
     /** The features of a seed, or the features that {@code -Dgranary.features=Databases,NewerTypes} names. */

@@ -36,8 +36,9 @@ final class Witness implements AutoCloseable {
      * What came of a request.
      *
      * @param movedTo the port that a redirection has named, or 0
+     * @param reply the last reply; null if there is none
      */
-    record Report(Operation operation, int movedTo) {}
+    record Report(Operation operation, int movedTo, Frame reply) {}
 
     private record Link(Socket socket, FrameDecoder decoder) {}
 
@@ -57,10 +58,10 @@ final class Witness implements AutoCloseable {
             Outcome outcome = outcome(replies);
             Action action = outcome == Outcome.DONE ? request.result().apply(replies.getLast()) : request.intent();
             String shown = outcome == Outcome.DONE ? action.toString() : replies.getLast().text();
-            return new Report(operation(port, request, action, outcome, start, shown), movedTo(replies));
+            return new Report(operation(port, request, action, outcome, start, shown), movedTo(replies), replies.getLast());
         } catch (IOException failure) {
             disconnect(port);
-            return new Report(operation(port, request, request.intent(), ifBroken, start, failure.toString()), 0);
+            return new Report(operation(port, request, request.intent(), ifBroken, start, failure.toString()), 0, null);
         }
     }
 

@@ -1,0 +1,200 @@
+package io.granary.node.endurance;
+
+import static io.granary.node.endurance.TrialCluster.ask;
+
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulation;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** Takes the steps of a play of a cluster: chooses the moment and the node of each, and carries it out. Each step has its own thread. */
+final class Director {
+
+    private static final int FAULT_MS = 150;
+    private static final int SLOW_SYNC_MS = 20;
+    private static final int DOWN_MS_MAX = 300;
+    private static final int SLOW_LINK_MS_MAX = 300;
+    private static final int FAULTS_PER_LONG_FAULT = 8;
+
+    private final TrialCluster cluster;
+    private final Course course;
+    private final int nodeTimeoutMs;
+    private final Turns turns;
+    private final Silences silences;
+    private final SlotMoves moves;
+    private final Membership membership;
+    /** Null in real time. */
+    private final Moments moments;
+
+    Director(TrialCluster cluster) {
+        this.cluster = cluster;
+        course = cluster.conditions().course();
+        nodeTimeoutMs = cluster.conditions().nodeTimeoutMs();
+        turns = new Turns(cluster);
+        silences = new Silences(cluster);
+        moves = new SlotMoves(cluster);
+        membership = new Membership(cluster, turns, moves);
+        moments = Simulation.isRunning() ? new Moments(cluster.shards()) : null;
+    }
+
+    Turns turns() {
+        return turns;
+    }
+
+    Silences silences() {
+        return silences;
+    }
+
+    /** Takes a step, and returns when it is done. Throws an exception if a node or the cluster cannot go on. */
+    void take(Step step) {
+        List<Integer> ports = cluster.ports();
+        int port = Simulation.isRunning() ? aim(step) : ports.get(step.node() % ports.size());
+        switch (step.kind()) {
+            case JOIN, LEAVE, LOST_DATA, LOST_DISK -> membership.change(step, port);
+            default -> {
+                if (isAlone(step.kind())) {
+                    turns.alone(() -> {
+                        carryOut(step, port);
+                        turns.awaitCalm();
+                    });
+                } else {
+                    turns.together(() -> carryOut(step, port));
+                }
+            }
+        }
+    }
+
+    private boolean isAlone(Step.Kind kind) {
+        return course == Course.WITH_DEFAULTS && kind.isFault();
+    }
+
+    /** Waits for the moment of a simulated step, and returns its node. */
+    private int aim(Step step) {
+        OptionalInt ofMoment = switch (step.moment()) {
+            case NOW -> OptionalInt.empty();
+            case RARE -> moments.awaitRare();
+            case FULL_SYNC -> moments.awaitFullSync(cluster::isOver);
+        };
+        int port = ofMoment.orElseGet(() -> {
+            List<Integer> shard = step.slot() == Step.ANY_SLOT ? List.of() : cluster.shards().ofSlot(cluster.usedSlot(step));
+            List<Integer> choices = shard.isEmpty() ? cluster.members() : shard;
+            return choices.get(step.node() % choices.size());
+        });
+        return withRoleFor(step.kind(), port);
+    }
+
+    /** The node, or another one of its shard if only that one has the role for the step. */
+    private int withRoleFor(Step.Kind kind, int port) {
+        List<Integer> shard = cluster.shards().ofNode(port);
+        return shard.isEmpty() ? port : switch (kind) {
+            case MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK -> shard.getFirst();
+            case FAILOVER, FORCED_FAILOVER, LAG -> port == shard.getFirst() ? shard.getLast() : port;
+            default -> port;
+        };
+    }
+
+    private void carryOut(Step step, int port) {
+        Simulation.note("step " + step + " at " + port);
+        if (step.promotes()) {
+            Thread.startVirtualThread(() -> promoteSoon(port));
+        }
+        switch (step.kind()) {
+            case KILL, POWER_LOSS, FULL_DISK, SLOW_DISK -> disturb(port, step.kind());
+            case BLACKOUT -> cluster.forAllMembers(each -> restart(each, true));
+            case RESET -> simulated().reset(port);
+            case SLOW_LINK -> simulated().slowFor(port, faultMs(nodeTimeoutMs / 2), random(SLOW_LINK_MS_MAX));
+            case SLOW_THREADS -> simulated().slowThreadsFor(port, random(nodeTimeoutMs));
+            case NO_NEW_CONNECTIONS -> simulated().dropHandshakesFor(port, random(2 * nodeTimeoutMs));
+            case TURN_OFF -> ask(port, "CONFIG", "SET", "appendonly", "no");
+            case TURN_ON -> ask(port, "CONFIG", "SET", "appendonly", "yes");
+            case SHORT_SILENCE -> silences.during(port, step.silence(), () -> Pause.ms(random(nodeTimeoutMs / 2)));
+            case LONG_SILENCE -> silences.untilReplaced(cluster.usedSlot(step), step.silence());
+            case SPLIT -> silences.split(() -> Pause.ms(random(2 * nodeTimeoutMs)));
+            case LAG -> lag(port, step.silence());
+            case FORCED_FAILOVER -> silences.force(port, step.silence());
+            case REWRITE -> ask(port, "BGREWRITEAOF");
+            case BGSAVE -> ask(port, "BGSAVE");
+            case FAILOVER -> ask(port, "CLUSTER", "FAILOVER");
+            case MOVE_SLOTS -> moves.some(port, cluster.usedSlot(step), false);
+            case MOVE_SLOTS_THERE_AND_BACK -> moves.some(port, cluster.usedSlot(step), true);
+            default -> throw new IllegalArgumentException(step.kind() + " is no step of a cluster");
+        }
+    }
+
+    private void promoteSoon(int port) {
+        Pause.ms(random(Conditions.USUAL_TIMEOUT_MS));
+        turns.together(() -> {
+            int replica = withRoleFor(Step.Kind.FAILOVER, port);
+            carryOut(Step.at(Step.Kind.FAILOVER, cluster.ports().indexOf(replica)), replica);
+        });
+    }
+
+    /** A replica hears nothing from its primary for a while. Then the primary fails, with writes that this replica lacks. */
+    private void lag(int replica, Silence silence) {
+        List<Integer> shard = cluster.shards().ofNode(replica);
+        if (shard.size() < 2 || shard.getFirst() == replica) {
+            return;
+        }
+        int primary = shard.getFirst();
+        silences.cut(List.of(primary), List.of(replica), () -> {
+            Pause.ms(random(nodeTimeoutMs / 2));
+            if (course != Course.WITHOUT_FILES && ThreadLocalRandom.current().nextBoolean()) {
+                cluster.restart(primary, false, () -> Pause.ms(random(nodeTimeoutMs)));
+            } else {
+                silences.untilReplaced(view -> view.myself().knownPort() == primary, silence);
+            }
+        });
+    }
+
+    private void disturb(int port, Step.Kind kind) {
+        if (cluster.released(port) != null) {
+            restartReleased(cluster.released(port));
+        } else if (kind == Step.Kind.FULL_DISK) {
+            cluster.disk(port).fullFor(faultMs(FAULT_MS));
+        } else if (kind == Step.Kind.SLOW_DISK) {
+            cluster.disk(port).slowFor(faultMs(FAULT_MS), SLOW_SYNC_MS);
+        } else if (course == Course.WITHOUT_FILES) {
+            restartInStep(port);
+        } else {
+            restart(port, kind == Step.Kind.POWER_LOSS);
+        }
+    }
+
+    private void restart(int port, boolean withoutPower) {
+        cluster.restart(port, withoutPower, () -> Pause.ms(faultMs(random(DOWN_MS_MAX))));
+    }
+
+    /** Kills the node as soon as each write is also on another one. Does nothing if that takes too long. */
+    private void restartInStep(int port) {
+        silences.withoutReplacements(() -> {
+            if (cluster.await(TrialCluster.WAIT_SECONDS, () -> cluster.health().isReplicated())) {
+                restart(port, false);
+            }
+        });
+    }
+
+    /** This replaces all faults of its disk, which is that of this machine. */
+    private void restartReleased(ReleasedNode released) {
+        synchronized (released) {
+            if (!cluster.isOver()) {
+                released.kill();
+                Pause.ms(random(DOWN_MS_MAX));
+                released.start();
+            }
+        }
+    }
+
+    private SimulatedMachines simulated() {
+        return (SimulatedMachines) cluster.machines();
+    }
+
+    /** How long a fault lasts. In a simulation, time is cheap, so some faults outlast the node timeout. */
+    private int faultMs(int usualMs) {
+        return Simulation.isRunning() && random(FAULTS_PER_LONG_FAULT) == 0 ? random(2 * nodeTimeoutMs) : usualMs;
+    }
+
+    private static int random(int bound) {
+        return ThreadLocalRandom.current().nextInt(bound);
+    }
+}

@@ -1,0 +1,76 @@
+package io.granary.node.endurance;
+
+import static io.granary.node.endurance.TrialCluster.ask;
+
+import io.granary.node.endurance.feature.Pause;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+
+/** What the members of a cluster tell an operator about their state. */
+record Health(List<Integer> ports) {
+
+    /** Whether all nodes serve, know each other, suspect none, and are in sync with their primaries. */
+    boolean isWhole() {
+        return ports.stream().allMatch(port -> {
+            List<String> nodes = ask(port, "CLUSTER", "NODES").lines().toList();
+            return nodes.size() == ports.size() && nodes.stream().noneMatch(line -> line.contains("fail") || line.contains("handshake"))
+                    && ask(port, "CLUSTER", "INFO").contains("cluster_state:ok")
+                    && ask(port, "INFO", "replication").contains(
+                            nodes.stream().anyMatch(line -> line.contains("myself,slave")) ? "master_link_status:up" : "role:master");
+        });
+    }
+
+    /**
+     * Whether both ends of each link of replication say that it is up. Each replica then has what its primary had a moment ago. With a
+     * quorum, it also knows that it counts, because the primary tells that in its log.
+     */
+    boolean isInStep() {
+        long unclaimedReplicas = 0;
+        for (int port : ports) {
+            String replication = ask(port, "INFO", "replication");
+            long online = Pattern.compile("state=online").matcher(replication).results().count();
+            if (replication.contains("master_link_status:up")) {
+                unclaimedReplicas++;
+            } else if (replication.contains("role:master") && numbers(replication, "write_quorum_replicas:").allMatch(n -> n == online)
+                    && numbers(replication, "master_repl_offset:").allMatch(offset -> replicasReach(port, offset))) {
+                unclaimedReplicas -= online;
+            } else {
+                return false;
+            }
+        }
+        return unclaimedReplicas == 0;
+    }
+
+    /** Whether each node is a replica in sync, or a primary that counts a replica for its quorum. */
+    boolean isReplicated() {
+        return ports.stream().map(port -> ask(port, "INFO", "replication"))
+                .allMatch(text -> text.contains("master_link_status:up") || numbers(text, "write_quorum_replicas:").anyMatch(n -> n > 0));
+    }
+
+    private static boolean replicasReach(int port, long offset) {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TrialCluster.WAIT_SECONDS);
+        for (int attempt = 0; numbers(ask(port, "INFO", "replication"), ",offset=").anyMatch(reached -> reached < offset); attempt++) {
+            if (System.nanoTime() - end > 0) {
+                return false;
+            }
+            Pause.afterAttempt(attempt);
+        }
+        return true;
+    }
+
+    /** The numbers that follow a label in a text. */
+    static LongStream numbers(String text, String label) {
+        return Pattern.compile(label + "(\\d+)").matcher(text).results().mapToLong(match -> Long.parseLong(match.group(1)));
+    }
+
+    /** How each node sees the cluster. */
+    String views() {
+        StringBuilder views = new StringBuilder();
+        for (int port : ports) {
+            views.append('\n').append(port).append(":\n").append(ask(port, "CLUSTER", "NODES")).append(ask(port, "INFO", "replication"));
+        }
+        return views.toString();
+    }
+}

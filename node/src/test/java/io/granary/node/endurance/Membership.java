@@ -1,0 +1,157 @@
+package io.granary.node.endurance;
+
+import static io.granary.node.endurance.TrialCluster.ask;
+
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulation;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * An operator who adds and removes nodes of a simulated cluster, and replaces lost disks: docs/operating/troubleshooting.md. {@code CLUSTER
+ * FORGET} overrules the votes, so no other step runs meanwhile. But faults meet the first sync of a new node, and the first move to it.
+ */
+record Membership(TrialCluster cluster, Turns turns, SlotMoves moves) {
+
+    private static final String LOG = "log";
+    private static final int DOWN_MS_MAX = 2000;
+    /** An order to fail over is void after five seconds on the clock of its node. */
+    private static final int FAILOVER_MS_MAX = 5300;
+    private static final int EMPLOY_SECONDS_MAX = 2;
+
+    void change(Step step, int port) {
+        List<Integer> newNodes = new ArrayList<>();
+        turns.alone(() -> {
+            Simulation.note("step " + step + " at " + port);
+            if (cluster.spares().contains(port)) {
+                return;
+            }
+            if (step.kind() == Step.Kind.LOST_DATA) {
+                loseData(port);
+                return;
+            }
+            awaitEarlierOrders();
+            if (step.kind() == Step.Kind.LOST_DISK) {
+                loseDisk(port);
+            } else if (step.kind() == Step.Kind.LEAVE || cluster.spares().isEmpty()) {
+                leave(port);
+            }
+            if (step.kind() != Step.Kind.LEAVE && !cluster.spares().isEmpty()) {
+                newNodes.add(meet(Collections.min(cluster.spares())));
+            }
+        });
+        boolean asPrimary = step.kind() == Step.Kind.JOIN && ThreadLocalRandom.current().nextBoolean();
+        for (int newNode : newNodes) {
+            turns.together(() -> cluster.await(EMPLOY_SECONDS_MAX, () -> employ(newNode, asPrimary, cluster.usedSlot(step))));
+        }
+    }
+
+    /** Failovers and moves go on after their steps have ended. */
+    private void awaitEarlierOrders() {
+        Simulation.lines().reversed().stream().filter(line -> line.text().contains("Manual failover user request accepted")).findFirst()
+                .map(order -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - order.nanos()))
+                .ifPresent(ageMs -> Pause.ms(Math.max(0, FAILOVER_MS_MAX - ageMs)));
+        if (!moves.awaitEnd()) {
+            throw new IllegalStateException("a slot move does not end" + cluster.health().views());
+        }
+        turns.awaitCalm();
+    }
+
+    /** A primary first gives its slots to another one. The last primary stays. */
+    private void leave(int port) {
+        List<Integer> primaries = primariesWithSlots();
+        if (primaries.equals(List.of(port))) {
+            return;
+        }
+        if (primaries.contains(port)) {
+            List<Integer> heirs = primaries.stream().filter(other -> other != port).toList();
+            moves.all(cluster.node(port).view(), cluster.node(heirs.get(ThreadLocalRandom.current().nextInt(heirs.size()))).id().hex());
+            awaitEarlierOrders();
+        }
+        // the move fails if the heir has too little memory
+        if (!primariesWithSlots().contains(port) && cluster.node(port).view().replicasOf(cluster.node(port).id()).isEmpty()) {
+            String id = cluster.node(port).id().hex();
+            cluster.end(port, false);
+            remove(port, id);
+        }
+    }
+
+    private List<Integer> primariesWithSlots() {
+        return cluster.runningViews().filter(view -> !view.ownedBy(view.myself()).isEmpty()).map(view -> view.myself().knownPort())
+                .toList();
+    }
+
+    /** The machine loses its power and all files. Does nothing if no other node could replace it. */
+    private void loseDisk(int port) {
+        List<Integer> shard = cluster.shards().ofNode(port);
+        List<Integer> voters = primariesWithSlots();
+        if (shard.size() < 2 || shard.getFirst() == port && (!voters.contains(port) || voters.size() < Conditions.SHARDS_FOR_ELECTIONS)) {
+            return;
+        }
+        String id = cluster.node(port).id().hex();
+        cluster.end(port, true);
+        Simulation.note("the disk of " + port + " is lost");
+        require("no replica replaces " + port, () -> cluster.runningViews()
+                .allMatch(view -> view.ranges().stream().noneMatch(range -> range.owner().id().hex().equals(id))));
+        remove(port, id);
+    }
+
+    /** The node returns under its name, but without its keys. */
+    private void loseData(int port) {
+        if (cluster.shards().ofNode(port).size() > 1) {
+            cluster.restart(port, ThreadLocalRandom.current().nextBoolean(), () -> {
+                Simulation.note("the data files of " + port + " are lost");
+                cluster.disk(port).erase(folder(port), Set.of(LOG, "nodes.conf"));
+                Pause.ms(ThreadLocalRandom.current().nextInt(DOWN_MS_MAX));
+            });
+        }
+    }
+
+    /** Lets all members forget a node that has ended. */
+    private void remove(int port, String id) {
+        cluster.spares().add(port);
+        cluster.disk(port).erase(folder(port), Set.of(LOG));
+        for (int member : cluster.members()) {
+            require(member + " does not forget " + port,
+                    () -> ask(member, "CLUSTER", "FORGET", id).equals("OK") || !ask(member, "CLUSTER", "NODES").contains(id));
+        }
+        Simulation.note(port + " has left the cluster");
+    }
+
+    /** Starts a new node on a free machine, and makes it known to all members. */
+    private int meet(int port) {
+        int member = cluster.members().getFirst();
+        cluster.start(port);
+        cluster.spares().remove(port);
+        ask(port, "CLUSTER", "MEET", "127.0.0.1", Integer.toString(member));
+        turns.awaitCalm();
+        return port;
+    }
+
+    /** Gives a new node the slot, or makes it a replica of the slot's primary. Returns whether the order was accepted. */
+    private boolean employ(int port, boolean asPrimary, int slot) {
+        List<Integer> shard = cluster.shards().ofSlot(slot);
+        boolean accepted = !shard.isEmpty() && (asPrimary ? moves.from(slot, shard.getFirst(), ask(port, "CLUSTER", "MYID"))
+                : ask(port, "CLUSTER", "REPLICATE", ask(shard.getFirst(), "CLUSTER", "MYID")).equals("OK"));
+        if (accepted) {
+            Simulation.note(port + " has joined as a " + (asPrimary ? "primary" : "replica"));
+        }
+        return accepted;
+    }
+
+    private Path folder(int port) {
+        return cluster.directory().resolve(Integer.toString(port));
+    }
+
+    private void require(String otherwise, BooleanSupplier condition) {
+        if (!cluster.await(TrialCluster.WHOLE_SECONDS, condition)) {
+            throw new IllegalStateException(otherwise + cluster.health().views());
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package io.granary.node.endurance.feature;
+
+import static io.granary.node.endurance.feature.Load.words;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.resp.Frame;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A key that is written once keeps its value and its expiry, and a deleted one does not return. No later write hides a loss. The old keys
+ * are so large that a snapshot needs several steps for them, and the deletions leave gaps for compaction.
+ */
+final class KeysWrittenOnce implements ProductionFeature {
+
+    private static final int OLD_KEYS = 100;
+    private static final int OLD_BYTES = 1000;
+    private static final long HOUR_MS = 3_600_000;
+    private static final int WRITES_PER_DELETION = 4;
+    private static final int WRITES_PER_EXPIRY = 4;
+
+    private final Load load;
+    private final List<Key> keys = new ArrayList<>();
+
+    /** What the cluster has to have of a key. */
+    private enum State { PRESENT, ABSENT, EITHER }
+
+    private static final class Key {
+
+        final String name;
+        final String value;
+        State state = State.EITHER;
+        /** The bounds for PEXPIRETIME. */
+        long earliestMs = -1;
+        long latestMs = -1;
+
+        Key(String name, int bytes) {
+            this.name = name;
+            value = name + "v".repeat(bytes);
+        }
+    }
+
+    KeysWrittenOnce(Load load) {
+        this.load = load;
+    }
+
+    @Override
+    public void begin(ClusterClient client) throws IOException {
+        for (String tag : load.tags()) {
+            List<Key> old = IntStream.range(0, OLD_KEYS).mapToObj(i -> new Key(tag + "old:" + i, OLD_BYTES)).toList();
+            String[] request = Stream.concat(Stream.of("MSET"), old.stream().flatMap(key -> Stream.of(key.name, key.value)))
+                    .toArray(String[]::new);
+            assertThat(client.ask(request).text()).isEqualTo("OK");
+            boolean safe = load.safety().awaitCover(client, tag);
+            old.forEach(key -> key.state = safe ? State.PRESENT : State.EITHER);
+            keys.addAll(old);
+        }
+    }
+
+    @Override
+    public List<Worker> workers() {
+        return List.of(client -> {
+            if (Load.random(WRITES_PER_DELETION) == 0) {
+                delete(client, Load.any(keys));
+            } else {
+                write(client);
+            }
+        });
+    }
+
+    private void write(ClusterClient client) throws IOException {
+        Key key = new Key(load.anyTag() + "once:" + keys.size(), Load.random(100));
+        keys.add(key);
+        boolean expires = !load.evicts() && Load.random(WRITES_PER_EXPIRY) == 0;
+        if (expires) {
+            key.earliestMs = System.currentTimeMillis() + HOUR_MS - Load.SKEW_MS;
+            key.latestMs = Long.MAX_VALUE;
+        }
+        assertThat(client.ask(words(expires ? "SET %s %s PX " + HOUR_MS : "SET %s %s", key.name, key.value)).text()).isEqualTo("OK");
+        if (expires) {
+            key.latestMs = System.currentTimeMillis() + HOUR_MS + Load.SKEW_MS;
+        }
+        key.state = load.safety().covers(client, key.name) ? State.PRESENT : State.EITHER;
+    }
+
+    /** Leaves a key alone whose SET may still be on its way. */
+    private void delete(ClusterClient client, Key key) throws IOException {
+        if (key.state == State.PRESENT) {
+            key.state = State.EITHER;
+            assertThat(client.ask("GETDEL", key.name)).as("the value of %s", key.name).isEqualTo(Frame.Bulk.of(key.value));
+            key.state = load.safety().covers(client, key.name) ? State.ABSENT : State.EITHER;
+        }
+    }
+
+    @Override
+    public void check(ClusterClient client) throws IOException {
+        for (String tag : load.tags()) {
+            List<Key> ofTag = keys.stream().filter(key -> key.name.startsWith(tag)).toList();
+            List<Frame> replies = client.transaction(0, tag, ofTag.stream()
+                    .flatMap(key -> Stream.of(words("GET %s", key.name), words("PEXPIRETIME %s", key.name)))
+                    .toArray(String[][]::new));
+            for (int i = 0; i < ofTag.size(); i++) {
+                Key key = ofTag.get(i);
+                if (replies.get(2 * i) instanceof Frame.Bulk value) {
+                    assertThat(key.state).as("%s exists", key.name).isNotEqualTo(State.ABSENT);
+                    assertThat(value.text()).isEqualTo(key.value);
+                    assertThat(Long.parseLong(replies.get(2 * i + 1).text())).as("the expiry of %s", key.name)
+                            .isBetween(key.earliestMs, key.latestMs);
+                } else {
+                    assertThat(key.state).as("%s is missing", key.name).isNotEqualTo(State.PRESENT);
+                }
+            }
+        }
+    }
+}
