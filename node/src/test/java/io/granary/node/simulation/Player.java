@@ -90,7 +90,7 @@ public final class Player {
         Class<?> type = Class.forName(play.testClass());
         Method method = ReflectionSupport.findMethods(type, each -> each.getName().equals(play.method()), HierarchyTraversalMode.TOP_DOWN)
                 .getFirst();
-        Simulation simulation = new Simulation(play.seed(), play.steps());
+        Simulation simulation = new Simulation(play);
         watched = simulation;
         Throwable failure = simulation.play(() -> call(type, method));
         watched = null;

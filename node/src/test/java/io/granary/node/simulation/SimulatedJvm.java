@@ -23,6 +23,8 @@ final class SimulatedJvm {
     private static final int FAILURES_PER_PROCESS = 100;
     /** The second compiler works for some minutes, and then doubles the speed. */
     private static final int SEEDS_FOR_SECOND_COMPILER = 250;
+    private static final Path MEMORY = Path.of("/dev/shm");
+    private static final long MEMORY_BYTES_MIN = 2L << 30;
 
     /** Has the patch of the JDK, the files of the running play, and the standard error. Null before the first play. */
     private Path folder;
@@ -53,7 +55,7 @@ final class SimulatedJvm {
             return (Outcome) new ObjectInputStream(process.getInputStream()).readObject();
         } catch (IOException | ClassNotFoundException failure) {
             stop();
-            throw new AssertionError("The simulated JVM has ended during seed " + play.seed() + " of " + play.test() + ":\n"
+            throw new AssertionError("The simulated JVM has ended during " + play + ":\n"
                     + Files.readString(folder.resolve("errors")), failure);
         }
     }
@@ -61,7 +63,7 @@ final class SimulatedJvm {
     private void start() throws IOException {
         stop();
         if (folder == null) {
-            Path made = Files.createTempDirectory("granary-simulation");
+            Path made = Files.createTempDirectory(fastestFolder(), "granary-simulation");
             Runtime.getRuntime().addShutdownHook(new Thread(() -> {
                 stop();
                 Folders.delete(made);
@@ -70,6 +72,12 @@ final class SimulatedJvm {
             folder = made;
         }
         process = new ProcessBuilder(command()).redirectError(folder.resolve("errors").toFile()).start();
+    }
+
+    /** Plays spend a sixth of their time on the files of a real disk. In a container, the folder in memory is often too small. */
+    private static Path fastestFolder() {
+        return Files.isWritable(MEMORY) && MEMORY.toFile().getUsableSpace() >= MEMORY_BYTES_MIN ? MEMORY
+                : Path.of(System.getProperty("java.io.tmpdir"));
     }
 
     private void stop() {
@@ -98,7 +106,7 @@ final class SimulatedJvm {
                 "-Dio.netty.transport.noNative=true", "-Dio.netty.tryReflectionSetAccessible=true", "-Dio.netty.jfr.enabled=false",
                 "-Dio.netty.allocator.type=unpooled", "-Dio.netty.leakDetection.level=disabled", "-Dio.netty.machineId=02:00:00:00:00:01",
                 "-Dio.netty.processId=1"));
-        if (Integer.getInteger("granary.seeds", 0) < SEEDS_FOR_SECOND_COMPILER && Tier.current() != Tier.SOAK) {
+        if (Integer.getInteger("granary.seeds", 0) < SEEDS_FOR_SECOND_COMPILER && Tier.current() != Tier.SOAK && !SweepRun.PLAYS_ALL) {
             words.add("-XX:TieredStopAtLevel=1");
         }
         System.getProperties().stringPropertyNames().stream().filter(name -> name.startsWith("granary."))

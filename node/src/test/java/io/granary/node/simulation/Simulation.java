@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
@@ -20,8 +21,7 @@ public final class Simulation {
     /** Null between two plays. */
     private static volatile Simulation current;
 
-    private final long seed;
-    private final List<Integer> keptSteps;
+    private final Play chosen;
     private final SplittableRandom random;
     private final Scheduler scheduler;
     private final Network network;
@@ -31,6 +31,7 @@ public final class Simulation {
     private final Signal newLine = new Signal();
     private final Map<String, Integer> situations = new TreeMap<>();
     private List<String> steps = List.of();
+    private List<String> cases = List.of();
 
     /** A line of a node's log, or a note of the test. */
     public record Line(long nanos, Host host, String text) {
@@ -41,12 +42,10 @@ public final class Simulation {
         }
     }
 
-    /** @param keptSteps the indexes of the steps that {@link #steps} returns; null for all */
-    Simulation(long seed, List<Integer> keptSteps) {
-        this.seed = seed;
-        this.keptSteps = keptSteps;
+    Simulation(Play chosen) {
+        this.chosen = chosen;
         // the test derives its own choices from the seed itself
-        random = new SplittableRandom(seed).split();
+        random = new SplittableRandom(chosen.seed()).split();
         scheduler = new Scheduler(random.split());
         network = new Network(scheduler, random.split(), Host.withExactClocks("test", scheduler));
     }
@@ -107,7 +106,7 @@ public final class Simulation {
     }
 
     public static long seed() {
-        return current().seed;
+        return current().chosen.seed();
     }
 
     /** A further machine. Its clocks are a little wrong. */
@@ -125,7 +124,18 @@ public final class Simulation {
     public static <T> List<T> steps(List<T> all) {
         Simulation play = current();
         play.steps = all.stream().map(Object::toString).toList();
-        return IntStream.range(0, all.size()).filter(i -> play.keptSteps == null || play.keptSteps.contains(i)).mapToObj(all::get).toList();
+        List<Integer> kept = play.chosen.steps();
+        return IntStream.range(0, all.size()).filter(i -> kept == null || kept.contains(i)).mapToObj(all::get).toList();
+    }
+
+    /** The case that a {@link Swept} test must play; nothing in its recording. */
+    public static Optional<String> chosenCase() {
+        return Optional.ofNullable(current().chosen.chosenCase());
+    }
+
+    /** The result of a recording. A name must be fit for a command line and for a path. */
+    public static void offerCases(List<String> names) {
+        current().cases = List.copyOf(names);
     }
 
     /** Lets other threads run, by chance. Does nothing outside a play. */
@@ -197,6 +207,6 @@ public final class Simulation {
 
     /** @param failure null if the play has passed */
     Outcome outcome(String failure) {
-        return new Outcome(scheduler.hash(), scheduler.nowNanos(), scheduler.turns(), steps, situations, failure);
+        return new Outcome(scheduler.hash(), scheduler.nowNanos(), scheduler.turns(), steps, cases, situations, failure);
     }
 }
