@@ -78,11 +78,17 @@ record SlotMoves(TrialCluster cluster) {
 
     private static boolean isRunningAt(int port) {
         try (Connection operator = Connection.to(port)) {
-            return operator.ask("CLUSTER", "GETSLOTMIGRATIONS").items().stream().map(Frame::items)
-                    .anyMatch(job -> !ENDED.contains(job.get(job.indexOf(Frame.Bulk.of("state")) + 1).text()));
+            return isRunningAt(operator);
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
+    }
+
+    /** Also true if the node cannot tell, because it loads its data. */
+    static boolean isRunningAt(Connection node) {
+        Frame jobs = node.ask("CLUSTER", "GETSLOTMIGRATIONS");
+        return jobs.isError() || jobs.items().stream().map(Frame::items)
+                .anyMatch(job -> !ENDED.contains(job.get(job.indexOf(Frame.Bulk.of("state")) + 1).text()));
     }
 
     /** Asks a primary to move all its slots. */

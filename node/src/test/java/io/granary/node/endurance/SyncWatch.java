@@ -47,12 +47,14 @@ record SyncWatch(TrialCluster cluster) {
             }
             try (Connection one = Connection.to(shard.getFirst()); Connection other = Connection.to(replica)) {
                 Optional<String> position = position(one);
-                if (position.isPresent() && position.equals(position(other))) {
-                    List<String> digests = List.of(one.ask("DEBUG", "DIGEST").text(), other.ask("DEBUG", "DIGEST").text());
-                    if (digests.stream().allMatch(Content::isDigest) && position.equals(position(one)) && position.equals(position(other))) {
-                        return digests.getFirst().equals(digests.getLast()) ? null
-                                : "replica " + replica + " has other data than its primary " + shard.getFirst() + " at " + position.get();
-                    }
+                // a digest leaves out a database that has only hidden keys, and a new replica learns later which slots are hidden
+                if (position.isEmpty() || !position.equals(position(other)) || SlotMoves.isRunningAt(one)) {
+                    continue;
+                }
+                List<String> digests = List.of(one.ask("DEBUG", "DIGEST").text(), other.ask("DEBUG", "DIGEST").text());
+                if (digests.stream().allMatch(Content::isDigest) && position.equals(position(one)) && position.equals(position(other))) {
+                    return digests.getFirst().equals(digests.getLast()) ? null
+                            : "replica " + replica + " has other data than its primary " + shard.getFirst() + " at " + position.get();
                 }
             } catch (IOException | UncheckedIOException _) {
                 // a step has ended one of the nodes
