@@ -1,0 +1,89 @@
+package io.granary.node.endurance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.Surroundings;
+import io.granary.node.conformance.Wire;
+import io.granary.node.embedded.ClusterPlan;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.network.PeerNetwork;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.util.ReferenceCountUtil;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The target of a move has answered that it owns the slot. The source has not heard that on the bus, and cannot save its nodes file. */
+class UnsavedEndOfMoveTest {
+
+    private static final int BUS_OFFSET = 10_000;
+    private static final int LINE_MS = 10_000;
+
+    private final Map<Integer, TrialDisk> disks = new TreeMap<>();
+    /** The port of the node that gets no message of the bus; 0 if all nodes do. */
+    private volatile int deaf;
+
+    @Simulated
+    void theSourceReportsSuccess() {
+        Surroundings machine = Surroundings.MACHINE;
+        ClusterPlan plan = ClusterPlan.of(3, 0, "--logfile", "log").in(port -> new Surroundings(
+                machine.clock(), disks.computeIfAbsent(port, _ -> new TrialDisk()), networkOf(port), machine.isPublic(), null));
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(plan)) {
+            EmbeddedNode source = cluster.node(0);
+            EmbeddedNode target = cluster.node(1);
+            assertThat(TrialCluster.ask(source.port(), "SET", "{b}", "1")).isEqualTo("OK");
+            int begun = Simulation.lines().size();
+            assertThat(TrialCluster.ask(source.port(), "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.id().hex()))
+                    .isEqualTo("OK");
+            awaitLine(begun, "Claiming slots");
+            deaf = source.port();
+            disks.get(source.port()).full(true);
+
+            try (Wire operator = Wire.to(source.port())) {
+                await().untilAsserted(() -> assertThat(operator.ask("CLUSTER", "GETSLOTMIGRATIONS")).contains("\"success\""));
+            }
+            assertThat(source.view().isMine(3300)).as("the source has not heard the claim").isTrue();
+            assertThat(TrialCluster.ask(target.port(), "GET", "{b}")).isEqualTo("1");
+        }
+    }
+
+    private PeerNetwork networkOf(int port) {
+        return connection -> connection.pipeline().addFirst(new ChannelDuplexHandler() {
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object message) {
+                if (port == deaf && remotePort(context) > BUS_OFFSET) {
+                    ReferenceCountUtil.release(message);
+                } else {
+                    context.fireChannelRead(message);
+                }
+            }
+
+            @Override
+            public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+                if (remotePort(context) == deaf + BUS_OFFSET) {
+                    ReferenceCountUtil.release(message);
+                    promise.trySuccess();
+                } else {
+                    context.write(message, promise);
+                }
+            }
+        });
+    }
+
+    private static int remotePort(ChannelHandlerContext context) {
+        return context.channel().remoteAddress() instanceof InetSocketAddress peer ? peer.getPort() : 0;
+    }
+
+    private static void awaitLine(int from, String text) {
+        int index = from;
+        do {
+            assertThat(Simulation.awaitLine(index, LINE_MS)).as("a node logs '%s'", text).isTrue();
+        } while (!Simulation.lines().get(index++).text().contains(text));
+    }
+}
