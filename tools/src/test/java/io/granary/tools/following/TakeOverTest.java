@@ -230,7 +230,7 @@ class TakeOverTest {
     }
 
     @Test
-    void aNodeOfTheLastReleaseTakesOverWithAWarning() throws IOException {
+    void aNodeOfTheLastReleaseTakesOver() throws IOException {
         Program released = new Program("Granary", List.of(TestLauncher.ofLastRelease(folder).toString()));
         TrialNode node = new TrialNode(released, NodePorts.next(), folder.resolve("released"), List.of("--cluster-enabled", "yes"));
         try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
@@ -241,8 +241,8 @@ class TakeOverTest {
 
             Run run = Run.expecting(0, "take-over", node.address().toString(), "--writers-stopped");
 
-            assertThat(run.out()).doesNotContain("refuses writes");
-            assertThat(run.err()).contains("has not proven that the old server refuses writes");
+            assertThat(run.out()).contains("The old server refuses writes");
+            assertThat(run.err()).doesNotContain("older release");
             assertThat(node.ask("SET", "key", "value")).isEqualTo("OK");
         } finally {
             node.kill();

@@ -30,7 +30,8 @@ class UpgradeVerbTest extends ClusterStories {
     private static final long PACE_NS = 1_000_000;
     /** A node may need long to start on a busy machine. */
     private static final String PATIENCE_SECONDS = "240";
-    private static final String FORMER_BUILD = "granary 0.1.0 (feature level 16)";
+    /** The last release is built from an archive of its sources, which names no commit. */
+    private static final String FORMER_BUILD = "granary 0.2.0 (commit unknown)";
     private static final String PRESENT_BUILD = "granary " + Version.GRANARY + " (commit " + Build.COMMIT + ")";
     private static final Pattern CONTINUATION = Pattern.compile("--since (\\S+)");
 
@@ -58,15 +59,13 @@ class UpgradeVerbTest extends ClusterStories {
         }
         try (Operator operator = new Operator(cluster, present, folder.resolve("operator"))) {
             assertThat(Run.expecting(3, "upgrade", any, "--run", operator.script() + " {node}").err())
-                    .contains("only in its memory: the changes by CONFIG SET").contains("No node was restarted");
+                    .contains("only in its memory: the value of min-replicas-to-write").contains("No node was restarted");
             assertThat(Run.expecting(3, "upgrade", any, "--run", operator.script() + " {node}", "--ignore-unsaved").err())
                     .contains("min-replicas-to-write 1").contains("or set min-replicas-to-write 0").contains("No node was restarted");
             assertThat(operator.restarts()).isEmpty();
         } finally {
             for (TrialNode node : cluster.nodes()) {
                 node.ask("CONFIG", "SET", "min-replicas-to-write", 0);
-                // for the last release, upgrade only knows the statistics of the commands
-                node.ask("CONFIG", "RESETSTAT");
             }
         }
     }
