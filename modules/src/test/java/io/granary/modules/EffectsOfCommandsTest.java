@@ -272,6 +272,9 @@ class EffectsOfCommandsTest {
             LMOVEM d d LEFT LEFT COUNT 2 BULK ->
             PEXPIREAT d 2000000000009      -> PEXPIREAT d 2000000000009
             BLMOVEM d d LEFT LEFT 0 EXACTLY 5 OBO -> MULTI; LPOP d 5; LPUSH d 4 5 3 2 1; PEXPIREAT d 2000000000009; EXEC
+            RPUSH k 1                      -> RPUSH k 1
+            BLESS SET k NO-EVICT           -> BLESS SET k NO-EVICT
+            LMOVEM k k LEFT RIGHT          -> MULTI; LPOP k 1; RPUSH k 1; BLESS SET k NO-EVICT; EXEC
             BLMOVEM d s LEFT RIGHT 0       -> MULTI; LPOP d 1; RPUSH s 1; EXEC
             ZADD z 1 a 2 b 3 c             -> ZADD z 1 a 2 b 3 c
             ZMOVE z y MAX COUNT 2          -> MULTI; ZREM z c b; ZADD y 3 c 2 b; EXEC
@@ -349,6 +352,7 @@ class EffectsOfCommandsTest {
             ZUNIONSTORE u 1 y AGGREGATE COUNT -> MULTI; DEL u; ZADD u 1 e; ZPEXPIREAT u 2000000000005 MEMBERS 1 e; EXEC
             LIMIT u MAXLEN 7               -> LIMIT u MAXLEN 7
             GETLIMIT u                     ->
+            ZUNIONSTORE u 1 u AGGREGATE COUNT -> MULTI; DEL u; ZADD u 1 e; ZPEXPIREAT u 2000000000005 MEMBERS 1 e; LIMIT u MAXLEN 7; EXEC
             LIMIT u NONE                   -> LIMIT u NONE
             """;
 
@@ -359,6 +363,17 @@ class EffectsOfCommandsTest {
             ZADD z 5 a                     -> MULTI; ZREM z a; ZREM z b; ZADD z 5 a; EXEC
             ZRANGE y 0 -1                  -> MULTI; ZREM y a; ZREM y b; EXEC
             ZUNIONSTORE u 2 x z            -> MULTI; ZREM x a; ZREM x b; ZUNIONSTORE u 2 x z; EXEC
+            """;
+
+    /** Replicas still see all that has expired: member a of s, field a of h, key weight:b, and the only field of user:b. */
+    private static final String EXPIRED_ARGUMENTS = """
+            SPERSIST s MEMBERS 2 a b       -> SPERSIST s MEMBERS 1 b
+            HPERSIST h FIELDS 3 b a x      -> HPERSIST h FIELDS 2 b x
+            SORT s ALPHA                   ->
+            SORT s ALPHA STORE d           -> MULTI; SREM s a; SORT s ALPHA STORE d; EXEC
+            SORT s BY weight:* STORE d     -> MULTI; DEL weight:b; SORT s BY weight:* STORE d; EXEC
+            SORT s ALPHA GET user:*->f STORE d -> MULTI; HDEL user:b f; SORT s ALPHA GET user:*->f STORE d; EXEC
+            EXISTS user:b                  ->
             """;
 
     private static final String SKETCHES = """
@@ -533,6 +548,27 @@ class EffectsOfCommandsTest {
     }
 
     @TestFactory
+    Stream<DynamicTest> ofCommandsThatSkipExpiredData() {
+        List.of("SADDEX s PX 5 MEMBERS 1 a", "SADDEX s PX 50 MEMBERS 1 b", "HSETEX h PX 5 FIELDS 1 a 1", "HSETEX h PX 50 FIELDS 1 b 1",
+                "SET weight:b 1 PX 5", "HSETEX user:b PX 5 FIELDS 1 f 1").forEach(node::prepare);
+        node.advance(6);
+        return inTurn(EXPIRED_ARGUMENTS);
+    }
+
+    /** A large set knows only the second in which a member expires, and this second has not ended. */
+    @ParameterizedTest
+    @ValueSource(strings = {"SUNIONSTORE d s", "SINTERSTORE d s s", "SDIFFSTORE d s none", "SORT s ALPHA STORE d"})
+    void aLargeSetLosesEachExpiredMemberBeforeItIsUsed(String request) {
+        IntStream.range(0, 2000).forEach(i -> node.prepare("SADDEX s PX 500 MEMBERS 1 member:" + i));
+        node.prepare("SADDEX s PX 5 MEMBERS 2 a 17");
+        node.advance(6);
+        node.record();
+
+        assertThat(effects(request).split("; ")).containsExactlyInAnyOrder("MULTI", "SREM s a", "SREM s 17", request, "EXEC");
+        assertThat(node.ask("SCARD s").text()).isEqualTo("2000");
+    }
+
+    @TestFactory
     Stream<DynamicTest> ofBloomFilters() {
         return inTurn(BLOOM_FILTERS);
     }
@@ -593,6 +629,17 @@ class EffectsOfCommandsTest {
                 "MULTI; XADD t 2000000000000-0 a 1; XCFGSET t" + limits + "XIDMPRECORD t p i 2000000000000-0; EXEC");
         assertThat(effects("XGROUP CREATE u g 0 MKSTREAM")).isEqualTo(
                 "MULTI; XGROUP CREATE u g 0 MKSTREAM; XCFGSET u" + limits + "EXEC");
+    }
+
+    /** HIMPORT SET replaces a hash in the same way. */
+    @Test
+    void aHashThatIsReplacedKeepsItsProtection() {
+        node.prepare("HSET h a 1");
+        node.prepare("BLESS SET h NO-EVICT");
+        node.settings(CallSettings.DEFAULT.with(ExpiredKeys.SEEN));
+        node.record();
+
+        assertThat(effects("HSETC h b 2")).isEqualTo("MULTI; DEL h; HSET h b 2; BLESS SET h NO-EVICT; EXEC");
     }
 
     @Test
@@ -675,8 +722,8 @@ class EffectsOfCommandsTest {
     private Stream<DynamicTest> inTurn(String table) {
         node.record();
         return table.lines().map(line -> {
-            String request = line.substring(0, line.indexOf("->")).strip();
-            String expected = line.substring(line.indexOf("->") + 2).strip();
+            String request = line.substring(0, line.indexOf(" ->")).strip();
+            String expected = line.substring(line.indexOf(" ->") + 3).strip();
             return DynamicTest.dynamicTest(request, () -> assertThat(effects(request)).isEqualTo(expected));
         });
     }

@@ -1,6 +1,7 @@
 package io.granary.slots.command;
 
 import io.granary.resp.ReplyWriter;
+import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import java.lang.foreign.MemorySegment;
@@ -176,6 +177,20 @@ public abstract class CallChanges extends CallArguments {
     public final Effects rewrite(int argc) {
         rewritten = true;
         return effects.request(database(), argc);
+    }
+
+    /**
+     * Replicates the protection and the limit of a key again, after the requests in place of this call have deleted and created the key.
+     * Call this method only while {@link #recording()}.
+     */
+    public final void repeatNotes(int keyArg, long record) {
+        if (store().notes().isBlessed(record)) {
+            rewrite(4).arg("BLESS").arg("SET").arg(request(), keyArg).arg("NO-EVICT");
+        }
+        CollectionLimit limit = store().notes().limit(record);
+        if (limit != null) {
+            rewrite(4).arg("LIMIT").arg(request(), keyArg).arg(limit.word()).arg(limit.most());
+        }
     }
 
     /**

@@ -70,14 +70,11 @@ public abstract class KeyLookup extends CallChanges {
         return record;
     }
 
-    /**
-     * As {@link #lookupRead(int)}, for a key of this call's slot that is not an argument. If the key has expired, it is not
-     * removed.
-     */
+    /** As {@link #lookupRead(int)}, for a key of this call's slot that is not an argument. */
     public final long lookupRead(MemorySegment key, long offset, int length) {
         SlotStore keys = store();
-        long record = keys.find(key, offset, length, keyspace().hash(key, offset, length));
-        if (record == SlotStore.NONE || hasExpired(keys, record)) {
+        long record = unlessExpired(keys, keys.find(key, offset, length, keyspace().hash(key, offset, length)));
+        if (record == SlotStore.NONE) {
             keys.miss(key, offset, length);
             return SlotStore.NONE;
         }
@@ -134,10 +131,13 @@ public abstract class KeyLookup extends CallChanges {
      * method changes no clock and no counter.
      */
     public final long live(SlotStore keys, int keyArg) {
-        long record = find(keys, keyArg);
+        return unlessExpired(keys, find(keys, keyArg));
+    }
+
+    private long unlessExpired(SlotStore keys, long record) {
         if (record != SlotStore.NONE && hasExpired(keys, record)) {
             if (!settings.keepExpired()) {
-                expireNow(keys, record, hash(keyArg));
+                expireNow(keys, record, keys.hash(record));
             }
             return SlotStore.NONE;
         }

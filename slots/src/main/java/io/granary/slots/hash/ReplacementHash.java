@@ -92,7 +92,10 @@ public final class ReplacementHash implements AutoCloseable {
         if (call.recording()) {
             repeat();
         }
-        call.move(workbench, fields.record(), call.store(), keyArg, SlotCall.NO_EXPIRY);
+        long record = call.move(workbench, fields.record(), call.store(), keyArg, SlotCall.NO_EXPIRY);
+        if (call.recording()) {
+            call.repeatNotes(keyArg, record);
+        }
         call.changed(keyArg, "hset");
     }
 

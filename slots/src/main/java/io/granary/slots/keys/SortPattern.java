@@ -6,8 +6,10 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.hash.HashValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
+import java.util.List;
 
 /**
  * A pattern of the options BY and GET of SORT. It names the string of a key, or a field of a hash. The element takes the place
@@ -88,7 +90,7 @@ final class SortPattern implements AutoCloseable {
         }
         SlotStore store = call.store();
         if (field > 0) {
-            return store.type(record) == ValueType.HASH.code && findField(new HashValue(store, record, 0, call.trees()));
+            return store.type(record) == ValueType.HASH.code && findField(new HashValue(store, record, store.hash(record), call.trees()));
         }
         if (!call.isString(record)) {
             return false;
@@ -98,13 +100,40 @@ final class SortPattern implements AutoCloseable {
     }
 
     private boolean findField(HashValue hash) {
-        if (!hash.find(request.bytes(), request.offset(arg) + (long) field, request.length(arg) - field)
-                || call.isPast(hash.expiryMs())) {
+        if (!hash.find(request.bytes(), request.offset(arg) + (long) field, request.length(arg) - field)) {
+            return false;
+        }
+        if (call.isPast(hash.expiryMs())) {
+            if (call.mayRemoveExpired()) {
+                removeField(hash);
+            }
             return false;
         }
         PackedElement found = hash.value();
         value.read(found.bytes(), found.offset(), found.length());
         return true;
+    }
+
+    /** Removes the expired field. Otherwise replicas would use it when they repeat a SORT with STORE. */
+    private void removeField(HashValue hash) {
+        SlotStore store = call.store();
+        long name = request.offset(arg) + (long) field;
+        int length = request.length(arg) - field;
+        int keyLength = (int) key.length();
+        hash.remove(request.bytes(), name, length);
+        if (call.recording()) {
+            call.precede(3).arg("HDEL").argCopy(key.segment(), 0, keyLength).argCopy(request.bytes(), name, length);
+        }
+        store.expiredField();
+        boolean empty = hash.size() == 0;
+        if (empty) {
+            store.remove(hash.record(), hash.hash());
+        }
+        store.changed(key.segment(), 0, keyLength, "hexpired");
+        store.fieldsChanged(key.segment(), 0, keyLength, "hexpired", List.of(request.bytes().asSlice(name, length).toArray(Layouts.BYTE)));
+        if (empty) {
+            store.changed(key.segment(), 0, keyLength, "del");
+        }
     }
 
     /** The string that {@link #find} has found. It is valid until the next search. */

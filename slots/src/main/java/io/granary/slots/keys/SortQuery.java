@@ -144,7 +144,7 @@ final class SortQuery implements AutoCloseable {
         }
         switch (ValueType.of(call.store().type(record))) {
             case LIST -> gather(Objects.requireNonNull(ListValue.of(call, 1, record)));
-            case SET -> gather(Objects.requireNonNull(SetValue.of(call, 1, record)));
+            case SET -> gather(storeArg > 0 ? SetValue.asSource(call, 1, record) : SetValue.of(call, 1, record));
             case SORTED_SET -> gather(SortedSetValue.of(call, 1, record));
             default -> throw Errors.WRONG_TYPE;
         }
@@ -161,7 +161,11 @@ final class SortQuery implements AutoCloseable {
      * Collects the members of a set. A set has no order to keep, so its members are sorted. Then replicas and scripts see the
      * same order.
      */
-    private void gather(SetValue set) {
+    private void gather(@Nullable SetValue set) {
+        if (set == null) {
+            // all members have expired
+            return;
+        }
         if (keepsOrder) {
             keepsOrder = false;
             alphabetic = true;

@@ -176,10 +176,13 @@ public final class MoveManyCommands {
         for (long i = 0; i < moved && cursor.next(); i++) {
             effects.argCopy(cursor.element().bytes(), cursor.element().offset(), cursor.element().length());
         }
-        long expiryMs = call.store().expiry(target.record());
-        if (same && moved == target.size() && expiryMs >= 0) {
-            // on the replica, the pop has removed the key with its expiry
-            call.rewrite(3).arg("PEXPIREAT").arg(call.request(), SOURCE).arg(expiryMs);
+        if (same && moved == target.size()) {
+            // on the replica, the pop has removed the key with all that was set for it
+            long expiryMs = call.store().expiry(target.record());
+            if (expiryMs >= 0) {
+                call.rewrite(3).arg("PEXPIREAT").arg(call.request(), SOURCE).arg(expiryMs);
+            }
+            call.repeatNotes(SOURCE, target.record());
         }
     }
 }

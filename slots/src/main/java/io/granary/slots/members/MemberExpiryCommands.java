@@ -20,6 +20,7 @@ import io.granary.slots.command.SlotCall;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.List;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The commands that set, read and remove the expiries of members. They do the same in each family. */
@@ -201,26 +202,27 @@ public final class MemberExpiryCommands {
             for (; arg < call.argc(); arg++) {
                 call.reply().integer(members == null ? NO_MEMBER : persist(call, members, arg));
             }
-        } catch (MemoryExhaustedException full) {
-            repeatPersist(call, arg);
-            throw full;
-        }
-        if (call.changes() > 0) {
-            call.alsoChanged(call.store(), 1, family.event("persist"));
+        } finally {
+            // also if memory has run out: the members so far have lost their expiries
+            if (members != null && call.changes() > 0) {
+                endPersist(call, members, arg);
+            }
         }
     }
 
-    /** Replicates the call for the members before an argument. */
-    private void repeatPersist(SlotCall call, int end) {
-        if (call.changes() == 0) {
+    /** Reports the call for the members before an argument. Replicas do not get the expired ones, because they would keep them for ever. */
+    private void endPersist(SlotCall call, ExpiringMembers members, int end) {
+        call.alsoChanged(call.store(), 1, family.event("persist"));
+        if (!call.recording() || end == call.argc() && !members.mayHaveExpired(call.nowMs())) {
             return;
         }
-        call.alsoChanged(call.store(), 1, family.event("persist"));
-        if (call.recording()) {
-            Effects effects = call.rewrite(end).arg(family.command("PERSIST")).arg(call.request(), 1).arg(family.keyword()).arg(end - 4);
-            for (int arg = 4; arg < end; arg++) {
-                effects.arg(call.request(), arg);
-            }
+        Request request = call.request();
+        int[] live = IntStream.range(4, end)
+                .filter(arg -> !members.find(request.bytes(), request.offset(arg), request.length(arg)) || !call.isPast(members.expiryMs()))
+                .toArray();
+        Effects effects = call.rewrite(4 + live.length).arg(family.command("PERSIST")).arg(request, 1).arg(family.keyword()).arg(live.length);
+        for (int arg : live) {
+            effects.arg(request, arg);
         }
     }
 

@@ -91,10 +91,7 @@ public final class SetAlgebraCommands {
     /** The sets from which a command makes another one. Expired members are removed first, so that replicas do not use them either. */
     private static SetValue[] sources(SlotCall call) {
         for (int i = 2; i < call.argc(); i++) {
-            SetValue set = SetValue.toRead(call, i);
-            if (set != null) {
-                SetMembers.FAMILY.removeExpired(call, i, set);
-            }
+            SetValue.asSource(call, i, call.lookupRead(i));
         }
         return sets(call, 2, call.argc());
     }

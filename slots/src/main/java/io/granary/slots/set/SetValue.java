@@ -12,6 +12,8 @@ import io.granary.slots.members.ExpiringMembers;
 import io.granary.slots.packed.IntegerSet;
 import io.granary.slots.packed.IntegerText;
 import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.ListpackBuilder;
+import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.FieldEntry;
 import io.granary.slots.tree.FieldTree;
@@ -58,6 +60,39 @@ public final class SetValue extends FieldCollection implements ExpiringMembers {
     public static @Nullable SetValue of(SlotCall call, int keyArg, long record) {
         return call.isPresent(record, ValueType.SET)
                 ? new SetValue(call.store(), record, call.hash(keyArg), call.trees(), call.visibleFromMs()) : null;
+    }
+
+    /** As {@link #of}, for a command that stores the members elsewhere. Removes the expired ones, so that replicas do not use them. */
+    public static @Nullable SetValue asSource(SlotCall call, int keyArg, long record) {
+        SetValue set = of(call, keyArg, record);
+        if (set == null || SetMembers.FAMILY.removeExpired(call, keyArg, set)) {
+            return null;
+        }
+        if (set.isLarge() && call.mayRemoveExpired() && set.mayHaveExpired(call.nowMs())) {
+            set.removeExpiredInThisSecond(call, keyArg);
+        }
+        return SetMembers.removeIfEmpty(call, keyArg, set) ? null : set;
+    }
+
+    /** The usual removal leaves these members, because a tree knows only the second of an expiry. */
+    private void removeExpiredInThisSecond(SlotCall call, int keyArg) {
+        try (NativeBytes names = new NativeBytes()) {
+            ListpackBuilder list = new ListpackBuilder(names);
+            tree().forEachExpired(call.nowMs(), each -> list.add(each.memory(), each.fieldOffset(), each.fieldLength()));
+            list.end();
+            PackedElement member = new PackedElement();
+            for (long at = Listpack.first(0); !Listpack.isEnd(names.segment(), at); at = Listpack.skip(names.segment(), at, 1)) {
+                member.read(names.segment(), at);
+                remove(member.bytes(), member.offset(), member.length());
+                if (call.recording()) {
+                    call.precede(3).arg("SREM").arg(call.request(), keyArg).argCopy(member.bytes(), member.offset(), member.length());
+                }
+                call.store().expiredField();
+            }
+            if (list.count() > 0) {
+                call.alsoChanged(call.store(), keyArg, "sexpired");
+            }
+        }
     }
 
     /**

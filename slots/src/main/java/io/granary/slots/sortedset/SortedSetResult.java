@@ -108,6 +108,9 @@ public final class SortedSetResult implements AutoCloseable {
             }
         }
         call.storeResult(keyArg, previous, set.record(), size, event);
+        if (repeatsMembers && size > 0) {
+            call.repeatNotes(keyArg, call.find(call.store(), keyArg));
+        }
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.granary.slots.tree;
 import static io.granary.slots.memory.Layouts.INT;
 
 import io.granary.slots.memory.NativeMemory;
+import java.util.function.LongConsumer;
 
 /**
  * A hashed tree that can find expired entries. Each entry of an inner node contains the earliest expiry below it in seconds, or
@@ -119,6 +120,23 @@ abstract class ExpiringTree extends HashedTree {
             leaf = cell(Node.reference(memory, entry(height)));
         }
         return true;
+    }
+
+    /** Visits each leaf that may contain an entry which expires in the second of this time, or earlier. The path does not move. */
+    final void forEachExpiringLeaf(long nowMs, LongConsumer visitor) {
+        forEachExpiringLeaf(cell(head.root()), head.height(), seconds(nowMs), visitor);
+    }
+
+    private void forEachExpiringLeaf(long node, int levels, long second, LongConsumer visitor) {
+        if (levels == 0) {
+            visitor.accept(node);
+            return;
+        }
+        for (int i = 0; i < Node.children(memory, node); i++) {
+            if (earliest(entry(node, i)) <= second) {
+                forEachExpiringLeaf(cell(Node.reference(memory, entry(node, i))), levels - 1, second, visitor);
+            }
+        }
     }
 
     /** Corrects the expiries in the inner nodes above the current leaf. */

@@ -341,8 +341,22 @@ public final class FieldTree extends ExpiringTree {
         return removed;
     }
 
+    /** Visits all expired fields, also those that {@link #expire} still leaves. The visitor must not change the value. */
+    public void forEachExpired(long nowMs, Consumer<FieldEntry> visitor) {
+        forEachExpiringLeaf(nowMs, each -> {
+            entry.enter(each);
+            while (nextExpired(nowMs)) {
+                visitor.accept(entry);
+            }
+        });
+    }
+
     private boolean findExpired(long nowMs) {
         entry.enter(leaf);
+        return nextExpired(nowMs);
+    }
+
+    private boolean nextExpired(long nowMs) {
         while (entry.next()) {
             if (entry.expiryMs() != FieldEntry.NO_EXPIRY && entry.expiryMs() < nowMs) {
                 return true;
