@@ -4,25 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.keyspace.Compaction;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.LargeValueVisitor;
-import io.granary.slots.keyspace.NotedKeys;
-import io.granary.slots.keyspace.SlotStore;
-import io.granary.slots.keyspace.SnapshotVisitor;
-import io.granary.slots.keyspace.SnapshotWalk;
 import io.granary.slots.memory.Heap;
-import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tier.Seeds;
 import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
-import io.granary.slots.tree.CutNote;
-import io.granary.slots.types.PackedParts;
-import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -160,78 +150,9 @@ class CompactionOfValuesTest {
         }
     }
 
-    /** A snapshot that adds up all that it is shown. */
-    private static final class Summed implements SnapshotVisitor, LargeValueVisitor {
-
-        private final PackedParts parts;
-        private final SnapshotWalk walk;
-        private long sum;
-
-        Summed(InProcess server) {
-            parts = new PackedParts(server.kinds(), server.keyspace().newTrees());
-            walk = server.keyspace().snapshot(null, this);
-            walk.begin(() -> { });
-        }
-
-        private void add(byte[] bytes) {
-            CRC32C crc = new CRC32C();
-            crc.update(bytes);
-            sum += crc.getValue();
-        }
-
-        private void add(NativeBytes part) {
-            add(part.segment().asSlice(0, part.length()).toArray(ValueLayout.JAVA_BYTE));
-        }
-
-        @Override
-        public void visit(int database, SlotStore store, NotedKeys notes, long record) {
-            add(store.key(record));
-            add(store.value(record));
-            sum += notes.limitNumber(record) + (notes.isBlessed(record) ? 1 : 0);
-        }
-
-        @Override
-        public LargeValueVisitor largeValues() {
-            return this;
-        }
-
-        @Override
-        public void begins(CutNote value) {
-            parts.begin(value);
-        }
-
-        @Override
-        public void leaf(long leaf, long elements) {
-            add(parts.leaf(leaf));
-        }
-
-        @Override
-        public boolean rest() {
-            NativeBytes part = parts.rest();
-            if (part != null) {
-                add(part);
-            }
-            return part != null;
-        }
-
-        @Override
-        public void ends() {
-            sum++;
-        }
-
-        long finish() {
-            while (walk.step(Long.MAX_VALUE)) {
-                Thread.onSpinWait();
-            }
-            parts.close();
-            return sum;
-        }
-    }
-
     /** Two servers get the same requests. One of them compacts all the time, and its snapshots take long. */
     @ParameterizedTest
     @MethodSource("types")
-    @Tag("system")
     @Tag("seeded")
     void commandsAndSnapshotsBetweenTheStepsSeeNoDifference(Type type) {
         long seed = Seeds.first();
@@ -242,7 +163,7 @@ class CompactionOfValuesTest {
             List<Long> room = ballast(heap);
             fill(plain, type);
             fill(moving, type);
-            Summed snapshot = null;
+            SnapshotSum snapshot = null;
             long atTheCut = 0;
             for (int i = 0; i < OPERATIONS; i++) {
                 String writes = random.nextBoolean() ? type.add : type.remove;
@@ -266,9 +187,9 @@ class CompactionOfValuesTest {
                 compaction.work(Long.MAX_VALUE, 20, () -> --left[0] < 0);
                 moving.keyspace().reclaim();
                 if (snapshot == null && random.nextInt(100) == 0) {
-                    atTheCut = new Summed(plain).finish();
-                    snapshot = new Summed(moving);
-                } else if (snapshot != null && (random.nextInt(10) == 0 && !snapshot.walk.step(8_000) || i == OPERATIONS - 1)) {
+                    atTheCut = new SnapshotSum(plain).finish();
+                    snapshot = new SnapshotSum(moving);
+                } else if (snapshot != null && (random.nextInt(10) == 0 && !snapshot.step(8_000) || i == OPERATIONS - 1)) {
                     assertThat(snapshot.finish()).as("snapshot, seed %d, operation %d", seed, i).isEqualTo(atTheCut);
                     snapshot = null;
                 }

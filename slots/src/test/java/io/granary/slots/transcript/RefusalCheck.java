@@ -33,7 +33,9 @@ final class RefusalCheck {
 
     /** Notes the data before a body runs. The locks of its keys are held. Null turns the check off for one request. */
     void begin(@Nullable Command<SlotCall> next) {
-        command = next != null && next.is(CommandFlag.WRITE) ? next : null;
+        // a refused command may have removed expired elements, and replicas hear of that
+        boolean elementsExpire = call.store().earliestFieldExpiryMs() < call.nowMs();
+        command = next != null && next.is(CommandFlag.WRITE) && !elementsExpire ? next : null;
         if (command != null) {
             before = digest();
         }
