@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A replaced file is the old one or the new one, whenever the power fails. */
 class ReplacementTest {
@@ -31,8 +31,8 @@ class ReplacementTest {
     }
 
     @ParameterizedTest
-    @EnumSource
-    void itIsTheOldOneOrTheNewOneWheneverThePowerFails(TornDisk.Unsynced unsynced) throws IOException {
+    @CsvSource({"LOST, 0", "LOST, 5", "LOST, 14", "HALF, 0", "HALF, 5", "HALF, 14", "KEPT, 5"})
+    void itIsTheOldOneOrTheNewOneWheneverThePowerFails(TornDisk.Unsynced unsynced, long syncBytes) throws IOException {
         boolean succeeded = false;
         for (int operations = 0; operations < OPERATIONS_MAX && !succeeded; operations++) {
             TornDisk disk = new TornDisk(unsynced);
@@ -41,7 +41,7 @@ class ReplacementTest {
             disk.syncDirectory(TARGET.getParent());
             disk.failAfter(operations);
             try {
-                replace(disk, TEMPORARY, TARGET, 5);
+                replace(disk, TEMPORARY, TARGET, syncBytes);
                 succeeded = true;
             } catch (IOException failure) {
                 assertThat(failure).hasMessage("no power");
