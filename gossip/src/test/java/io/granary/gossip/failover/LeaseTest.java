@@ -13,9 +13,12 @@ import io.granary.gossip.Output;
 import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.machine.Peer;
 import io.granary.slots.SlotSet;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** How long a promise is valid, to the millisecond, and which nodes get none. The subject is one of three primaries. */
 final class LeaseTest {
@@ -54,6 +57,11 @@ final class LeaseTest {
         subject.outputs.clear();
         stamp(peer, 0, 0);
         peer.ping();
+        return promised(peer);
+    }
+
+    /** The length of the promise in the answer to the last ping of a peer. */
+    private int promised(Peer peer) {
         return subject.sent(BusMessage.Heartbeat.class).stream()
                 .filter(sent -> sent.header().stamp().answered() == peer.stamp.sequence())
                 .mapToInt(sent -> sent.header().stamp().promiseMs())
@@ -80,11 +88,15 @@ final class LeaseTest {
 
     /** The sequence number of the last ping to this peer; 0 for none. */
     private long asked(Peer peer) {
+        return pingsTo(peer).stream().max(Long::compare).orElse(0L);
+    }
+
+    private List<Long> pingsTo(Peer peer) {
         return subject.outputs.stream()
                 .filter(output -> output instanceof Output.Send(long link, BusMessage.Heartbeat ping)
                         && link == peer.ourLink && ping.type() == MessageType.PING)
-                .mapToLong(output -> ((Output.Send) output).message().header().stamp().sequence())
-                .max().orElse(0);
+                .map(output -> ((Output.Send) output).message().header().stamp().sequence())
+                .toList();
     }
 
     private List<Long> ends() {
@@ -349,5 +361,83 @@ final class LeaseTest {
         one.slots = SlotSet.of(1);
         ping(one);
         assertEquals(PROMISE_MS, ping(one));
+    }
+
+    /** The subject is one of the majority. With half of an even number, the other half could elect a successor. */
+    @ParameterizedTest
+    @CsvSource({"3, 1", "4, 2", "5, 2", "6, 3"})
+    void aLeaseNeedsThePromisesOfAMajority(int primaries, int needed) {
+        List<Peer> voters = new ArrayList<>(List.of(one, two));
+        for (int i = 3; i < primaries; i++) {
+            Peer further = new Peer(subject, (char) ('a' + i));
+            speaks(further, i - 2, SlotSet.of(10 + i));
+            voters.add(further);
+        }
+        subject.nowMs += PROMISE_MS;
+        subject.outputs.clear();
+        subject.pass(100);
+
+        for (int promises = 1; promises <= needed; promises++) {
+            Peer voter = voters.get(promises - 1);
+            pingsTo(voter).forEach(asked -> answer(voter, asked));
+            assertEquals(promises == needed, ends().stream().anyMatch(untilMs -> untilMs > subject.nowMs), promises + " promises");
+        }
+    }
+
+    @Test
+    void thePromiseOfANodeThatHasBecomeAReplicaIsWorthNothing() {
+        long asked = asks(two);
+        two.primary = one.id;
+        speaks(two, 4, one.slots);
+        subject.outputs.clear();
+
+        answer(two, asked);
+
+        assertEquals(List.of(), ends());
+    }
+
+    @Test
+    void aPromiseLastsAsLongAsTheVoterHasSaid() {
+        subject.pass(1000);
+        assertEquals(PROMISE_MS, ping(one));
+        subject.nowMs += PROMISE_MS;
+
+        requestInEpoch(9);
+        assertEquals(0, votes());
+
+        subject.nowMs++;
+        subject.give(new Input.Tick());
+        assertEquals(1, votes());
+    }
+
+    /** The new owner of the slot may be the successor of this primary. */
+    @Test
+    void aPrimaryThatClaimsASlotOfALaterOwnerGetsNoPromise() {
+        speaks(two, 5, SlotSet.of(2, 3));
+        assertEquals(0, ping(one));
+
+        one.slots = SlotSet.of(1);
+        assertEquals(PROMISE_MS, ping(one));
+    }
+
+    @Test
+    void aVoterThatMayHaveASuccessorPromisesNothing() {
+        two.currentEpoch = 9;
+        stamp(two, 0, 0);
+        two.ping(new GossipEntry(subject.gossip.myself(), 0, 0, "10.0.0.5", 7000, 0, 17000, 1, 9));
+
+        assertEquals(0, ping(one));
+    }
+
+    /** A vote against such a primary does not wait. So a promise to it would not be kept. */
+    @Test
+    void aPrimaryThatHasPausedOrIsBehindGetsNoPromise() {
+        one.messageFlags = BusHeader.PAUSED;
+        assertEquals(0, ping(one));
+
+        subject.outputs.clear();
+        two.stamp = new BusHeader.Stamp(two.busPort, ++sequence, 0, 0, false, true, false);
+        two.ping();
+        assertEquals(0, promised(two));
     }
 }

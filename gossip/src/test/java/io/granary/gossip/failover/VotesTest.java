@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.GossipEntry;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
@@ -15,6 +16,7 @@ import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.machine.Peer;
 import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.slots.SlotSet;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -84,6 +86,68 @@ final class VotesTest {
         assertTrue(save.text().contains("lastVoteEpoch 9"));
         subject.give(new Input.Saved(save.generation()));
         assertEquals(1, votes());
+    }
+
+    /** The voter has already stored that the primary is contested in this epoch. So only the vote itself needs the disk. */
+    @Test
+    void aVoteIsSyncedAlthoughItChangesNothingElse() {
+        prepare();
+        witness.currentEpoch = 9;
+        witness.stamp = new BusHeader.Stamp(1, 1);
+        witness.ping(new GossipEntry(failed.id, 0, 0, "10.0.0.9", 7000 + 'a', 0, failed.busPort, 1, 9));
+        subject.savesAtOnce = false;
+
+        request(9);
+
+        assertEquals(0, votes());
+        Output.Save save = subject.lastSave();
+        assertTrue(save.synced() && save.text().contains("lastVoteEpoch 9"));
+        subject.give(new Input.Saved(save.generation()));
+        assertEquals(1, votes());
+    }
+
+    @Test
+    void aVoteIsRememberedAfterARestart() {
+        prepare();
+        request(9);
+        NodesFile.Load stored = NodesFile.load(subject.lastSave().text().getBytes(StandardCharsets.UTF_8), null);
+        Subject restarted = Subject.restored(((NodesFile.Loaded) stored).file(), null);
+        restarted.pass(600);
+        Peer rival = new Peer(restarted, 'd');
+        rival.primary = failed.id;
+        rival.slots = failed.slots;
+        rival.configEpoch = 1;
+        rival.messageFlags = BusHeader.FORCE_ACK;
+        rival.ping();
+
+        for (long epoch : new long[] {9, 10}) {
+            rival.currentEpoch = epoch;
+            rival.send(rival.link, new BusMessage.FailoverAuthRequest(rival.header()));
+            assertEquals(epoch - 9, restarted.sent(BusMessage.FailoverAuthAck.class).size());
+        }
+    }
+
+    @Test
+    void aNodeWithoutSlotsGivesNoVote() {
+        prepare();
+        subject.ask(new OperatorRequest.DelSlots(new int[] {5}));
+
+        request(9);
+        subject.pass(1000);
+
+        assertEquals(0, votes());
+    }
+
+    @Test
+    void aVoterThatMayHaveASuccessorGivesNoVote() {
+        prepare();
+        witness.currentEpoch = 8;
+        witness.stamp = new BusHeader.Stamp(1, 1);
+        witness.ping(new GossipEntry(subject.gossip.myself(), 0, 0, "10.0.0.5", 7000, 0, 17000, 1, 8));
+
+        request(9);
+
+        refused("my own place is contested");
     }
 
     @Test

@@ -8,10 +8,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class EvictionTest {
 
@@ -149,6 +152,33 @@ class EvictionTest {
             eviction.configure(EvictionPolicy.ALLKEYS_RANDOM, 5, 1);
             assertThat(eviction.makeRoom(1_000, NOW_MS, new Random(1), () -> false, (_, _) -> {})).isTrue();
             assertThat(fixture.has("kept")).isTrue();
+        }
+    }
+
+    /** The pool keeps its candidates from one eviction to the next. Clients may change these keys meanwhile. */
+    @ParameterizedTest
+    @ValueSource(strings = {"persisted", "overwritten", "blessed", "forbidden"})
+    void aCandidateIsCheckedAgainBeforeItIsEvicted(String change) {
+        try (Fixture fixture = new Fixture(false)) {
+            List<String> keys = IntStream.range(0, 100).mapToObj(Integer::toString).toList();
+            keys.forEach(key -> fixture.put(key, "x", NOW_MS + Integer.parseInt(key)));
+            AtomicBoolean allowed = new AtomicBoolean(true);
+            Eviction eviction = new Eviction(fixture.keyspace, allowed::get, () -> false);
+            eviction.configure(EvictionPolicy.VOLATILE_TTL, 20, 1);
+            eviction.makeRoom(0, NOW_MS, new Random(1), () -> true, (_, _) -> {});
+            assertThat(fixture.keyspace.size(0)).isEqualTo(99);
+
+            for (String key : keys.stream().filter(fixture::has).toList()) {
+                switch (change) {
+                    case "persisted" -> fixture.only().setExpiry(fixture.find(key), fixture.hash(key), -1);
+                    case "overwritten" -> fixture.put(key, "y".repeat(100));
+                    case "blessed" -> fixture.only().notes().bless(fixture.find(key), true);
+                    default -> allowed.set(false);
+                }
+            }
+            eviction.makeRoom(0, NOW_MS, new Random(1), () -> false, (_, _) -> {});
+
+            assertThat(fixture.keyspace.size(0)).isEqualTo(99);
         }
     }
 }
