@@ -290,6 +290,16 @@ final class LeaseTest {
     }
 
     @Test
+    void aPrimaryThatMayLackDataHasNoLease() {
+        successor('d');
+        subject.outputs.clear();
+
+        subject.give(new Input.StartedBehind());
+
+        assertEquals(List.of(Long.MIN_VALUE), ends());
+    }
+
+    @Test
     void aPrimaryThatIsReplacedByForceAcknowledgesNothingMore() {
         request(successor('d'), 9, false);
         assertEquals(1, votes());
@@ -334,6 +344,7 @@ final class LeaseTest {
         two.ping(new GossipEntry(subject.gossip.myself(), 0, 0, "10.0.0.5", 7000, 0, 17000, 1, 9));
         subject.pass(800);
         long asked = subject.sent(BusMessage.FailoverAuthRequest.class).getLast().header().currentEpoch();
+        assertTrue(subject.lastSave().text().contains("lastVoteEpoch " + asked), "it gives no other vote in this epoch");
         votes(one, asked);
         assertTrue(subject.view.myself().configEpoch() < asked);
         votes(two, asked);

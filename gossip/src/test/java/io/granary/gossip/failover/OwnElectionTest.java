@@ -98,6 +98,21 @@ final class OwnElectionTest {
     }
 
     @Test
+    void itAsksAnewWhenItsPrimaryHasMoreSlotsThanItHasAskedFor() {
+        primaryFails();
+        sibling.pong();
+        SlotSet more = primary.slots.plus(SlotSet.of(5001));
+
+        third.send(third.link, new BusMessage.Update(third.header(), 10, primary.id, more));
+        vote(second, 11);
+        vote(third, 11);
+
+        assertFalse(leads());
+        sibling.pong();
+        assertEquals(more, requests().getLast().header().slots());
+    }
+
+    @Test
     void aSiblingThatIsSilentIsWaitedForOnlyBriefly() {
         primaryFails();
         subject.pass(100);

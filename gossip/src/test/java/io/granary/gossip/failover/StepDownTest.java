@@ -7,16 +7,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Input;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.gossip.PingExtension;
+import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.machine.Peer;
 import io.granary.slots.SlotSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A primary that has restarted with incomplete data, and the messages that it sends to its peers. */
 final class StepDownTest {
@@ -64,6 +68,21 @@ final class StepDownTest {
         assertTrue(primary.gossip.isBehind());
         primary.outputs.clear();
         return replica;
+    }
+
+    /** With a quorum, a silent replica may have acknowledged writes in its memory. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSilentReplicaIsGivenUpOnlyWithoutAWriteQuorum(boolean quorum) {
+        primary.give(new Input.Reconfigured(GossipSettings.onPort(7000).withNodeTimeoutMs(1000)
+                .withReplicas(new ReplicaSettings(10, false, 1, true, 10_000, quorum, ""))));
+        foreignReplicaWithMore();
+
+        primary.pass(50_000);
+        assertTrue(primary.gossip.isBehind());
+
+        primary.pass(20_000);
+        assertEquals(quorum, primary.gossip.isBehind());
     }
 
     @Test

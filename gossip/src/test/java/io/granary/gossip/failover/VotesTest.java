@@ -127,6 +127,20 @@ final class VotesTest {
         }
     }
 
+    /** Otherwise the winner would leave a slot to its failed primary. */
+    @Test
+    void aCandidateHearsOfAllSlotsOfItsPrimaryBeforeTheVote() {
+        prepare();
+        replica.slots = SlotSet.of(1);
+
+        assertTrue(getsVote(replica, 9));
+
+        List<BusMessage> sent = subject.sent(BusMessage.class);
+        BusMessage.Update update = subject.sent(BusMessage.Update.class).getLast();
+        assertEquals(failed.slots, update.slots());
+        assertTrue(sent.indexOf(update) < sent.indexOf(subject.sent(BusMessage.FailoverAuthAck.class).getFirst()));
+    }
+
     @Test
     void aNodeWithoutSlotsGivesNoVote() {
         prepare();

@@ -1,0 +1,178 @@
+package io.granary.gossip;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.granary.gossip.machine.Peer;
+import io.granary.gossip.machine.Peer.Subject;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** When a primary begins and ceases to count a replica. */
+final class WriteQuorumTest {
+
+    private static final long NO_REPLICA_NEEDED = Long.MAX_VALUE;
+
+    private final Subject primary = Subject.fresh();
+    private final Replicas replicas = new Replicas();
+    private final WriteQuorum quorum = new WriteQuorum(replicas);
+
+    /** The connections and the log of the primary. */
+    private static final class Replicas implements WriteQuorum.Surroundings {
+        final Map<NodeId, String> sessions = new HashMap<>();
+        final Map<NodeId, Long> acknowledged = new HashMap<>();
+        final Set<NodeId> ended = new HashSet<>();
+        long offset = 100;
+        Set<NodeId> told = Set.of();
+
+        @Override
+        public List<WriteQuorum.Follower> followers() {
+            return sessions.entrySet().stream().map(each -> new WriteQuorum.Follower(each.getKey(), each.getValue())).toList();
+        }
+
+        @Override
+        public long acknowledged(NodeId replica) {
+            return sessions.containsKey(replica) ? acknowledged.get(replica) : 0;
+        }
+
+        @Override
+        public boolean countsOtherZones() {
+            return false;
+        }
+
+        @Override
+        public boolean hasEnded(NodeView node) {
+            return ended.contains(node.id());
+        }
+
+        @Override
+        public long offset() {
+            return offset;
+        }
+
+        @Override
+        public boolean tell(CountedReplicas counted) {
+            told = counted.nodes();
+            offset += 10;
+            return true;
+        }
+
+        @Override
+        public void reached(long reached) {
+            // the test asks the quorum
+        }
+    }
+
+    private Peer replica(char digit) {
+        Peer replica = new Peer(primary, digit);
+        replica.primary = primary.gossip.myself();
+        replica.ping();
+        primary.pass(100);
+        return replica;
+    }
+
+    private void beginAlone() {
+        quorum.begin(primary.view, null, null);
+        quorum.look(primary.view);
+    }
+
+    private void acknowledge(Peer replica, long offset) {
+        replicas.sessions.putIfAbsent(replica.id, "first");
+        replicas.acknowledged.put(replica.id, offset);
+        quorum.look(primary.view);
+    }
+
+    /** A new replica that counts, and knows it. */
+    private Peer counted(char digit) {
+        Peer replica = replica(digit);
+        acknowledge(replica, replicas.offset);
+        acknowledge(replica, replicas.offset);
+        return replica;
+    }
+
+    @Test
+    void aReplicaCountsOnlyWhenItHasCaughtUp() {
+        beginAlone();
+        Peer replica = replica('a');
+
+        acknowledge(replica, replicas.offset - 1);
+        assertEquals(Set.of(), replicas.told);
+        assertEquals(NO_REPLICA_NEEDED, quorum.reached());
+
+        long end = replicas.offset;
+        acknowledge(replica, end);
+        assertEquals(Set.of(replica.id), replicas.told);
+        assertEquals(end, quorum.reached());
+    }
+
+    /** A replica that is only cut off may still be elected. */
+    @Test
+    void aDisconnectedReplicaCountsUntilItsProcessHasEnded() {
+        beginAlone();
+        Peer replica = counted('a');
+
+        replicas.sessions.clear();
+        quorum.look(primary.view);
+        assertEquals(0, quorum.reached());
+
+        replicas.ended.add(replica.id);
+        quorum.look(primary.view);
+        assertEquals(NO_REPLICA_NEEDED, quorum.reached());
+    }
+
+    @Test
+    void theNextProcessOfAReplicaHasToCatchUpAgain() {
+        beginAlone();
+        Peer replica = counted('a');
+
+        replicas.sessions.put(replica.id, "second");
+        acknowledge(replica, 1);
+
+        assertEquals(Set.of(), replicas.told);
+    }
+
+    @Test
+    void theSetChangesOnlyWhenEnoughReplicasKnowTheLastChange() {
+        beginAlone();
+        Peer first = counted('a');
+        Peer second = replica('b');
+        Peer third = replica('c');
+
+        acknowledge(second, replicas.offset);
+        acknowledge(third, replicas.offset);
+        assertEquals(Set.of(first.id, second.id), replicas.told);
+
+        acknowledge(first, replicas.offset);
+        quorum.look(primary.view);
+        assertEquals(Set.of(first.id, second.id, third.id), replicas.told);
+    }
+
+    /** Each of them could be elected without the first writes of the new primary. */
+    @Test
+    void aNewPrimaryWaitsForItsPredecessorAndForTheReplicasThatCountedThere() {
+        Peer predecessor = replica('a');
+        Peer sibling = replica('b');
+        quorum.begin(primary.view, predecessor.id, new CountedReplicas(1, Set.of(primary.gossip.myself(), sibling.id), Set.of()));
+        assertEquals(2, quorum.counted());
+
+        acknowledge(sibling, 100);
+        assertEquals(0, quorum.reached());
+
+        acknowledge(predecessor, 90);
+        assertEquals(90, quorum.reached());
+    }
+
+    @Test
+    void aPrimaryThatStartsWaitsForAllItsReplicas() {
+        Peer one = replica('a');
+        replica('b');
+        quorum.begin(primary.view, null, null);
+
+        acknowledge(one, 100);
+
+        assertEquals(0, quorum.reached());
+    }
+}
