@@ -85,8 +85,12 @@ public final class FailureDetector {
                 continue;
             }
             long silenceMs = Math.min(state.nowMs - node.pingSentMs, state.nowMs - node.dataReceivedMs);
-            if (silenceMs > state.settings.nodeTimeoutMs() && !node.isFailing()) {
-                suspect(node);
+            if (silenceMs > state.settings.nodeTimeoutMs()) {
+                // A primary that had no replica to wait for may have served since. If it still counted as back, none would replace it.
+                node.behind = node.behind && hasReplicaWithMore(node);
+                if (!node.isFailing()) {
+                    suspect(node);
+                }
             }
         }
     }

@@ -15,6 +15,9 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.gossip.PingExtension;
 import io.granary.gossip.ReplicaSettings;
+import io.granary.gossip.ReplicationStatus;
+import io.granary.gossip.machine.Neighbourhood;
+import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.machine.Peer;
 import io.granary.slots.SlotSet;
 import java.util.List;
@@ -55,6 +58,28 @@ final class StepDownTest {
         primary.pass(100);
         assertFalse(primary.gossip.isBehind());
         assertEquals(MessageType.PONG, sentOver(redis.link).getFirst().message().type());
+    }
+
+    /** The replica last hears that its primary is back after a crash, with as much data as the replica has. */
+    @Test
+    void aPrimaryThatFallsSilentWhileItIsBehindIsReplaced() {
+        Neighbourhood hood = new Neighbourhood();
+        Machine crashed = hood.cluster(3).getFirst();
+        Machine replica = hood.machine();
+        hood.meet(replica, crashed);
+        hood.pass(2000);
+        assertEquals("OK", replica.ask(new OperatorRequest.Replicate(crashed.id().hex(), false)));
+        Input.Replicated same = new Input.Replicated(new ReplicationStatus(100, 0, true, true));
+        replica.give(same);
+        hood.pass(2000);
+        crashed.give(same);
+        crashed.give(new Input.StartedBehind());
+        crashed.give(new Input.EventInterest("x"));
+        crashed.ask(new OperatorRequest.SaveConfig());
+        assertTrue(crashed.logged("This master has started without all of its data"));
+        crashed.stop();
+        hood.pass(5000);
+        assertTrue(replica.view.myself().isPrimary(), replica.log::toString);
     }
 
     /** A Redis or Valkey replica with more data. It has not connected to the subject since the subject restarted. */
