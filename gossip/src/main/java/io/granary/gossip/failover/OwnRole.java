@@ -72,7 +72,6 @@ public final class OwnRole {
             ReplicationStatus own = state.data.replication;
             state.data.replication = new ReplicationStatus(own.offset(), own.epoch(), Long.MAX_VALUE, own.synced(), false, null);
         }
-        state.data.outOfStep |= me.isPrimary();
         state.becomes(me, NodeFlag.REPLICA);
         state.attach(me, primary);
         if (state.data.newcomer) {
@@ -112,7 +111,6 @@ public final class OwnRole {
             forkKnown = true;
             forkedAt = forkOf(me.primary);
         }
-        state.data.outOfStep &= !inStep;
         if (state.data.newcomer && (inStep || !me.isReplica())) {
             state.data.newcomer = false;
             state.changedSoft();
@@ -163,14 +161,11 @@ public final class OwnRole {
     void succeed(Node predecessor, SlotSet asked) {
         Node me = state.myself;
         SlotSet lost = state.slotsLostByPrimary();
-        SlotSet claimed = state.handOver.claimedByPrimary;
         lead();
         state.release(predecessor.slots().minus(asked));
         state.assign(predecessor.slots(), me);
         // The old primary may have died before it deleted the keys of these slots, or before this node heard of the deletion.
         state.dropKeys(lost);
-        // HandOverRecovery needs this to decide which claims to continue.
-        state.handOver.claimedByPrimary = claimed;
         state.failover.elected = true;
         // The old primary may have died before it could tell that these moves are over.
         state.open.importing.keySet().removeIf(slot -> state.owner(slot) == me);

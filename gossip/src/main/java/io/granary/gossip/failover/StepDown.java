@@ -133,7 +133,6 @@ public final class StepDown {
     }
 
     private void serve() {
-        state.data.hollow = true;
         state.out.add(new Output.ServeBehind());
         end();
     }
@@ -142,6 +141,7 @@ public final class StepDown {
         state.data.behind = false;
         state.changed();
         messages.endSilence();
+        messages.tellGranaryNodes();
     }
 
     /** A node that may have more data than this primary, and must answer or replace it first; null if this primary may serve. */

@@ -191,10 +191,16 @@ public final class UnresolvedElections {
         }
     }
 
-    /** Whether this primary is contested, or another primary with slots in the same shard. */
+    /** Whether this primary, or another one with slots in the same shard, may have a successor of which this node has not heard. */
     public boolean isOpenOver(Node primary) {
         return state.contested().stream().anyMatch(node ->
-                node == primary && node.isPrimary() || node.isVoter() && node.shard().equals(primary.shard()));
+                (node == primary && node.isPrimary() || node.isVoter() && node.shard().equals(primary.shard())) && !isSucceeded(node));
+    }
+
+    /** A replaced primary stays contested for as long as it is down. The result of its election is known earlier. */
+    private boolean isSucceeded(Node contested) {
+        return state.nodes().stream().anyMatch(node ->
+                node != contested && node.isVoter() && node.configEpoch >= contested.contestedEpoch && node.shard().equals(contested.shard()));
     }
 
     private void ask(Node node) {

@@ -3,6 +3,7 @@ package io.granary.gossip.failover;
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
+import io.granary.gossip.SlotGrant;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 public final class Votes {
 
     private static final long RIVAL_PAUSE_MS = 500;
+
+    /** In a cluster with more primaries, it would delay each failover if each voter told the slots of all of them. */
+    private static final int PRIMARIES_TOLD_MOST = 25;
 
     /** A request for a vote that this node decides when no promise forbids the vote any more. */
     private record Waiting(Node candidate, BusHeader request, Link link) {}
@@ -136,17 +140,31 @@ public final class Votes {
     }
 
     /**
-     * Before a vote, on the same connection, the voter tells what it knows of the candidate's primary. So a candidate that
-     * wins with a majority knows all that the majority knew. It leaves behind no slot that the primary was sure of, and
-     * none that the primary was about to give away or to get.
+     * Before a vote, on the same connection, the voter tells what it knows of the owners of slots. So a candidate that
+     * wins with a majority knows all that the majority knew. It leaves behind no slot that its primary was sure of, and
+     * none that the primary was about to give away or to get. As a voter, it defends the claims that its primary has confirmed.
      */
     private void vote(Node candidate, BusHeader request, Link link) {
         Link to = linkTo(candidate, link);
         Node primary = candidate.primary;
-        if (primary != null && request.stamp() != null && !request.slots().containsAll(messages.claimsOf(primary))) {
+        if (request.stamp() == null) {
+            messages.vote(to, List.of());
+            return;
+        }
+        List<SlotGrant> told = grants.toldTo(candidate);
+        SlotSet slots = state.size() <= PRIMARIES_TOLD_MOST ? SlotSet.ALL : SlotSet.EMPTY;
+        for (SlotGrant grant : told) {
+            slots = slots.plus(grant.slots());
+        }
+        for (Node owner : state.ownersOf(slots)) {
+            if (owner != state.myself && owner != primary && owner != candidate) {
+                messages.updateAfterSave(to, owner);
+            }
+        }
+        if (primary != null && !request.slots().containsAll(messages.claimsOf(primary))) {
             messages.updateAfterSave(to, primary);
         }
-        messages.vote(to, request.stamp() == null ? List.of() : grants.toldTo(candidate));
+        messages.vote(to, told);
     }
 
     /**
@@ -234,6 +252,10 @@ public final class Votes {
         long handedOverIn = handsOver ? request.currentEpoch() : 0;
         if (!unresolved.mayVoteFor(candidate, handedOverIn)) {
             return "my own place is contested";
+        }
+        SlotSet reserved = grants.reservedAgainst(candidate).and(request.slots());
+        if (!reserved.isEmpty()) {
+            return "slot " + reserved.next(0) + " is being handed over between other shards";
         }
         if (candidate.isPrimary()) {
             boolean asksAnew = request.stamp() != null && request.isPrimary() && candidate.isVoter();

@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Claims {
 
+    static final String UNDECIDED = "the slots are between two owners";
+
     private static final int WAITING_LIMIT = 64;
 
     /** A request to claim slots that came while another claim was open. */
@@ -71,28 +73,18 @@ final class Claims {
         return open;
     }
 
-    /** Goes on with a claim from before a restart. */
-    void restore(OpenHandOver stored) {
-        if (stored.stage() == Stage.RECLAIM) {
-            open(reclaimed(stored), true, true);
-        } else {
-            resume(stored, true);
-        }
-    }
-
     /** Goes on with a claim, but not for slots that this node has lost while the claim was waiting. */
-    private void resume(OpenHandOver claim, boolean restored) {
+    private void resume(OpenHandOver claim) {
         SlotSet left = claim.slots().and(state.myself.slots());
         if (left.isEmpty()) {
             state.changedDurably();
         } else {
-            open(new OpenHandOver(Stage.CLAIM, claim.job(), left, claim.other(), claim.epoch()), false, restored);
+            open(new OpenHandOver(Stage.CLAIM, claim.job(), left, claim.other(), claim.epoch()), false);
         }
     }
 
-    private void open(OpenHandOver taken, boolean back, boolean restored) {
-        OpenClaim begun = new OpenClaim(
-                state, messages, unresolved, known, taken, otherSide(taken.other()), back, restored);
+    private void open(OpenHandOver taken, boolean back) {
+        OpenClaim begun = new OpenClaim(state, messages, unresolved, taken, otherSide(taken.other()), back);
         open = begun;
         begun.begin();
     }
@@ -139,11 +131,12 @@ final class Claims {
         state.myself.configEpoch = Math.max(grant.epoch() + 1, state.myself.configEpoch);
         state.currentEpoch = Math.max(state.currentEpoch, grant.epoch() + 2);
         state.notice("Taking back slots " + grant.slots() + " in epoch " + state.myself.configEpoch);
-        open(reclaimed(grant), true, false);
+        takeBack(grant);
     }
 
-    private OpenHandOver reclaimed(OpenHandOver grant) {
-        return new OpenHandOver(Stage.RECLAIM, grant.job(), grant.slots(), grant.other(), state.myself.configEpoch);
+    /** Claims the slots of a grant in the config epoch of this node. Also goes on with that after a restart. */
+    void takeBack(OpenHandOver grant) {
+        open(new OpenHandOver(Stage.RECLAIM, grant.job(), grant.slots(), grant.other(), state.myself.configEpoch), true);
     }
 
     private void takenBack(OpenClaim.Outcome outcome) {
@@ -171,19 +164,16 @@ final class Claims {
             return "only a master with all of its data takes slots";
         }
         if (open != null && !open.isBack() && open.job().equals(step.job())) {
-            return claimAgain(open, number);
-        }
-        if (recovery.decline(step.job())) {
-            state.out.afterSave(refused(number, "the data may not be here"));
-            return null;
+            return await(number);
         }
         boolean unsure = open != null && open.slots().intersects(step.slots())
                 || recovery.slots().intersects(step.slots());
         // The slots are its own by the claim or in a later epoch. The former owner may not know yet that it has lost them.
         boolean mine = state.myself.configEpoch >= step.epoch() && state.myself.slots().containsAll(step.slots());
         // This node may since have granted to another one what it was sure of.
-        if (unsure || !mine && grants.open() != null && grants.open().slots().intersects(step.slots())) {
-            return "the slots are between two owners";
+        OpenHandOver granted = grants.open();
+        if (unsure || !mine && granted != null && granted.epoch() > step.epoch() && granted.slots().intersects(step.slots())) {
+            return UNDECIDED;
         }
         if (mine) {
             done(number);
@@ -199,6 +189,9 @@ final class Claims {
         }
         if (open != null || revocation.isOpen()) {
             return open == null ? "another hand-over is open" : wait(number, step);
+        }
+        if (!imports.mayAnswer(step)) {
+            return "this master may have been replaced by the target";
         }
         String refusal = imports.refusalToClaim(step);
         if (refusal != null) {
@@ -225,16 +218,7 @@ final class Claims {
         state.notice("Claiming slots " + step.slots() + " in epoch " + step.epoch());
         questions.add(number);
         known.note(new SlotGrant(step.source(), step.job(), state.myself.id, step.epoch(), step.slots()));
-        open(new OpenHandOver(Stage.CLAIM, step.job(), step.slots(), step.source(), step.epoch()), false, false);
-    }
-
-    private @Nullable String claimAgain(OpenClaim again, long number) {
-        if (!again.isUnwanted()) {
-            return await(number);
-        }
-        again.decline();
-        state.out.afterSave(refused(number, "the data is not here any more"));
-        return null;
+        open(new OpenHandOver(Stage.CLAIM, step.job(), step.slots(), step.source(), step.epoch()), false);
     }
 
     /** The request is answered when the open claim ends. Returns the reason for a refusal, or null. */
@@ -305,9 +289,9 @@ final class Claims {
 
     /** Continues with a claim of this node's predecessor, or takes back slots that this node has won in an election. */
     private void goOn() {
-        HandOverRecovery.Claim next = recovery.next();
+        OpenHandOver next = recovery.next();
         if (next != null) {
-            resume(next.open(), next.restored());
+            resume(next);
             return;
         }
         OpenHandOver grant = grants.open();

@@ -42,7 +42,7 @@ final class GrantRevocation {
     }
 
     /**
-     * Returns why the slots cannot be taken back, or null. Another node may own them in a later epoch, or may have been elected
+     * Returns why the slots cannot be taken back, or null. Another node than the target may own them, or may have been elected
      * in this node's place.
      */
     @Nullable String refusal(@Nullable OpenHandOver open) {
@@ -53,8 +53,11 @@ final class GrantRevocation {
             return "this master may have been replaced";
         }
         SlotSet claimed = open.slots().minus(state.abandoned());
+        Node target = state.node(open.other());
         for (Node owner : state.ownersOf(claimed)) {
-            if (owner != state.myself && owner.configEpoch > open.epoch()) {
+            // A grant that was only announced says nothing about the epochs of later moves to other shards.
+            boolean involved = target == null || owner.shard().equals(target.shard()) || owner.shard().equals(state.myself.shard());
+            if (owner != state.myself && (!involved || owner.configEpoch > open.epoch())) {
                 return "slot " + owner.slots().and(claimed).next(0) + " is " + owner + "'s";
             }
         }

@@ -7,12 +7,15 @@ import io.granary.gossip.Output;
 import io.granary.gossip.SlotGrant;
 import io.granary.gossip.failover.QuorumConfirmation;
 import io.granary.gossip.failover.UnresolvedElections;
-import io.granary.gossip.nodesfile.NodesFile.OpenHandOver.Stage;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
+import io.granary.gossip.nodesfile.NodesFile.OpenHandOver.Stage;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.slots.SlotSet;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +46,9 @@ public final class Grants {
     private @Nullable Asking asking;
     private @Nullable OpenHandOver open;
 
+    /** A successor may inherit several grants, because a voter may not know that one is over. They become the open one in turn. */
+    private final Deque<OpenHandOver> inherited = new ArrayDeque<>();
+
     /** The save that holds the grant, and the operator's request that waits for it, or -1. */
     private long generation;
 
@@ -54,7 +60,24 @@ public final class Grants {
     }
 
     void restore(OpenHandOver stored) {
-        open = stored;
+        if (open == null) {
+            open = stored;
+        } else {
+            inherited.add(stored);
+        }
+    }
+
+    List<OpenHandOver> inherited() {
+        return List.copyOf(inherited);
+    }
+
+    /** The slots of all grants. */
+    SlotSet slots() {
+        SlotSet slots = open == null ? SlotSet.EMPTY : open.slots();
+        for (OpenHandOver grant : inherited) {
+            slots = slots.plus(grant.slots());
+        }
+        return slots;
     }
 
     /** The open grant; null if there is none. */
@@ -69,24 +92,27 @@ public final class Grants {
 
     /**
      * The open grant if this node does not know its outcome, otherwise null. An ended grant stays open until the target's claim arrives,
-     * but cannot be revoked. A successor of the target must neither wait for it nor be asked about it, because it would give up the keys.
+     * but cannot be revoked.
      */
     @Nullable OpenHandOver undecided() {
         return open == null || open.stage() == Stage.ENDED ? null : open;
     }
 
-    /**
-     * The grant that other nodes are told about. It is undecided, or this node has asked the voters about it and may open it in a
-     * moment. Null if there is none.
-     */
-    @Nullable SlotGrant told() {
+    /** The grants that other nodes are told about: the undecided ones, or the one about which this node has asked the voters. */
+    List<SlotGrant> told() {
         NodeId me = state.myself.id;
-        OpenHandOver grant = undecided();
-        if (grant != null) {
-            return new SlotGrant(me, grant.job(), grant.other(), grant.epoch(), grant.slots());
+        if (open == null) {
+            return asking == null ? List.of()
+                    : List.of(new SlotGrant(me, asking.step.job(), asking.step.target(), asking.step.epoch(), asking.step.slots()));
         }
-        return asking == null ? null : new SlotGrant(
-                me, asking.step.job(), asking.step.target(), asking.step.epoch(), asking.step.slots());
+        List<SlotGrant> told = new ArrayList<>();
+        for (OpenHandOver grant : inherited) {
+            told.add(new SlotGrant(me, grant.job(), grant.other(), grant.epoch(), grant.slots()));
+        }
+        if (open.stage() != Stage.ENDED) {
+            told.add(new SlotGrant(me, open.job(), open.other(), open.epoch(), open.slots()));
+        }
+        return told;
     }
 
     /** Asks the voters in advance about a grant that will follow in a moment. Returns the reason for a refusal, or null. */
@@ -137,6 +163,8 @@ public final class Grants {
         asking = new Asking(step, confirmation, grants, number, state.nowMs + patienceMs);
         state.handOver.granting = told();
         confirmation.ask(voters());
+        // A replica that knows of the grant stays with this node, even if all slots go.
+        confirmation.ask(state.nodes().stream().filter(node -> node.primary == state.myself).toList());
         return null;
     }
 
@@ -195,22 +223,7 @@ public final class Grants {
         } else if (grant.stage() == Stage.GRANT && hasPassed(grant)) {
             state.notice("The grant of slots " + grant.slots() + " is over: they have a later owner");
             close(true);
-        } else if (grant.stage() != Stage.RECLAIM && isDivided(grant)) {
-            state.notice("The grant of slots " + grant.slots() + " is over: a part of them has come back");
-            close(true);
         }
-    }
-
-    /**
-     * Whether the target's shard owns some of the slots and this node owns others. All slots of a grant are handed over
-     * together, so the target has had all of them once, and the grant is over. The node that told this one about the grant did
-     * not know that.
-     */
-    private boolean isDivided(OpenHandOver grant) {
-        Node target = state.node(grant.other());
-        return target != null && state.myself.slots().intersects(grant.slots())
-                && state.nodes().stream().anyMatch(node -> node != state.myself && node.shard().equals(target.shard())
-                        && node.slots().intersects(grant.slots()));
     }
 
     private void agreed(Asking agreed) {
@@ -257,7 +270,7 @@ public final class Grants {
         }
     }
 
-    /** The target has the slots. All nodes are told at once: a successor that inherited the grant could take them back without keys. */
+    /** The target has the slots. All nodes are told at once, so that they forget the grant. */
     void end(OpenHandOver grant) {
         stage(grant, Stage.ENDED);
         state.handOver.granting = told();
@@ -272,8 +285,8 @@ public final class Grants {
     /** Forgets the grant. {@code away} says that another node owns the slots, so their keys are deleted here. */
     void close(boolean away) {
         OpenHandOver closed = open;
-        open = null;
-        state.handOver.kept = SlotSet.EMPTY;
+        open = inherited.poll();
+        state.handOver.kept = slots();
         if (away && closed != null) {
             state.dropKeys(closed.slots().minus(state.myself.slots()));
         }
@@ -296,6 +309,7 @@ public final class Grants {
             state.out.add(new Output.Answer(waiting, null, "ERR this node is no master any more"));
             waiting = -1;
         }
+        inherited.clear();
         if (open != null) {
             close(false);
         }

@@ -9,8 +9,8 @@ import io.granary.gossip.failover.HigherEpoch;
 import io.granary.gossip.failover.OwnRole;
 import io.granary.gossip.failover.Reelection;
 import io.granary.gossip.failover.UnresolvedElections;
-import io.granary.gossip.nodesfile.NodesFile.OpenHandOver.Stage;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
+import io.granary.gossip.nodesfile.NodesFile.OpenHandOver.Stage;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
@@ -35,12 +35,11 @@ import org.jspecify.annotations.Nullable;
  * claims them in E. It writes to them when a majority has the claim on disk and no election of a replica of the source is
  * open ({@link OpenClaim}). (5) The source keeps the keys until it hears that.
  *
- * <p>WHICH SIDE DECIDES. While the source does not know whether the target claims the slots, it only asks, also after a
- * restart. A target that refuses has written nothing, and claims no more, or in E at most. So the source claims the slots
- * itself in E + 1, and continues when a majority knows. If either side is replaced, its successor has at least the epoch E
- * + 2. The source's successor has all acknowledged writes and takes the slots from either side, unless a majority already
- * knows of the claim and refuses. The target's successor has the slots if it was told of the claim. Otherwise it refuses
- * them in the target's place.
+ * <p>THE DECISION. When a majority has confirmed the claim, the slots belong to the target's shard for good. Each later election has a
+ * voter that knows the claim. This voter refuses a replica of the source that asks for the slots, and gives them to a replica of the
+ * target. So no primary of the target's shard says no after that, whatever data it has. Until the source hears a no, it only asks, also
+ * after a restart. After a no, the claim can reach no majority. The source then claims the slots itself in E + 1, and writes when a
+ * majority knows. A successor of either side has at least the epoch E + 2 ({@link HandOverRecovery}).
  *
  * <p>WHAT MUST NOT CHANGE. Until a majority knows, neither side takes another epoch: it could beat the claim of a node that
  * was elected rightfully.
@@ -54,7 +53,6 @@ public final class HandOver {
     private final RemoteGrants known;
     private final Grants grants;
     private final Imports imports;
-    private final DoubtfulClaims doubtful;
     private final HandOverRecovery recovery;
     private final Claims claims;
 
@@ -73,8 +71,7 @@ public final class HandOver {
         this.known = known;
         this.grants = new Grants(state, messages);
         this.imports = new Imports(state, higher);
-        this.doubtful = new DoubtfulClaims(state, known);
-        this.recovery = new HandOverRecovery(state, known, grants, doubtful);
+        this.recovery = new HandOverRecovery(state, known, grants);
         this.claims = new Claims(state, messages, unresolved, reelection, known, grants, imports, recovery);
     }
 
@@ -89,29 +86,12 @@ public final class HandOver {
                 case GRANT, ENDED -> grants.restore(open);
                 case RECLAIM -> {
                     grants.restore(open);
-                    claims.restore(open);
+                    claims.takeBack(open);
                 }
-                case CLAIM -> {
-                    if (isDoubtful(open)) {
-                        doubtful.add(open);
-                    } else if (claims.open() == null) {
-                        claims.restore(open);
-                    } else {
-                        recovery.restore(open);
-                    }
-                }
+                case CLAIM -> recovery.restore(open);
             }
         }
         bind();
-    }
-
-    /**
-     * A doubtful claim is stored with the epoch of its grant. Release 0.1 stores an inherited claim that has its data with the epoch of the
-     * election, and this is also lower than the config epoch after a second election.
-     */
-    private boolean isDoubtful(OpenHandOver claim) {
-        return claim.epoch() < state.myself.configEpoch
-                && known.stored().stream().noneMatch(grant -> grant.job().equals(claim.job()) && grant.epoch() < claim.epoch());
     }
 
     public List<OpenHandOver> stored() {
@@ -123,6 +103,7 @@ public final class HandOver {
         if (grants.open() != null && !(back && taken == null)) {
             stored.add(grants.open());
         }
+        stored.addAll(grants.inherited());
         if (taken != null && !back) {
             stored.add(taken);
         }
@@ -138,15 +119,11 @@ public final class HandOver {
         List<HandOvers.Grant> given = granted == null
                 ? List.of()
                 : List.of(new HandOvers.Grant(granted.job(), granted.slots(), granted.other(), granted.epoch()));
-        return new HandOvers(given, importing, frozen(), granted());
-    }
-
-    private SlotSet granted() {
-        return grants.open() == null ? SlotSet.EMPTY : grants.open().slots();
+        return new HandOvers(given, importing, frozen(), grants.slots());
     }
 
     private SlotSet frozen() {
-        SlotSet open = claims.open() == null ? granted() : granted().plus(claims.open().slots());
+        SlotSet open = claims.open() == null ? grants.slots() : grants.slots().plus(claims.open().slots());
         return open.plus(recovery.slots()).and(state.myself.slots());
     }
 
@@ -164,6 +141,8 @@ public final class HandOver {
         if (refusal == null) {
             refusal = switch (step) {
                 case OperatorRequest.PrepareClaim prepare -> imports.prepare(number, prepare);
+                case OperatorRequest.AnnounceGrant announced when frozen().intersects(announced.grant().slots()) -> Claims.UNDECIDED;
+                case OperatorRequest.GrantSlots grant when frozen().intersects(grant.slots()) -> Claims.UNDECIDED;
                 case OperatorRequest.AnnounceGrant announced -> grants.announce(number, announced.grant());
                 case OperatorRequest.GrantSlots grant -> grants.grant(number, grant);
                 case OperatorRequest.RevokeGrant revoke -> claims.revoke(number, revoke.job());
@@ -196,11 +175,6 @@ public final class HandOver {
         imports.forget(job);
         state.out.afterSave(new Output.Answer(number, "OK", null));
         return null;
-    }
-
-    /** A primary has sent its claims. To be called before they change the owners of slots. */
-    public void heard(Node primary, BusHeader header) {
-        doubtful.heard(primary, header);
     }
 
     /** A node has answered {@link Messages#askForConfirmation}. */
@@ -294,10 +268,9 @@ public final class HandOver {
         state.handOver.epochBound = isOpen();
         state.handOver.granting = grants.told();
         state.handOver.claimed = claim == null ? arriving : claim.slots().plus(arriving);
-        // A target without the data of the slots must not win them in an epoch that the source cannot exceed.
-        state.handOver.rival = claim == null || claim.isUnwanted() ? null : claim.rival();
+        state.handOver.rival = claim == null ? null : claim.rival();
         // A replica also keeps the keys of slots that its primary has granted, because it may be elected and continue the
         // grant.
-        state.handOver.kept = grants.open() == null ? known.grantedBy(state.myself.primary) : grants.open().slots();
+        state.handOver.kept = state.myself.isReplica() ? known.grantedByMyShard() : grants.slots();
     }
 }

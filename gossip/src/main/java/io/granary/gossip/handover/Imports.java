@@ -102,7 +102,7 @@ final class Imports {
     private @Nullable String refusal(OperatorRequest.PrepareClaim step, Node source) {
         if (state.handOver.kept.intersects(step.slots())) {
             // This node has granted these slots, and does not know yet whether it may delete their keys.
-            return "the slots are between two owners";
+            return Claims.UNDECIDED;
         }
         Import known = imports.get(step.job());
         if (known != null && (known.stale || known.refused || !known.source.equals(step.source())
@@ -156,6 +156,18 @@ final class Imports {
 
     boolean knows(String job) {
         return imports.containsKey(job);
+    }
+
+    /**
+     * Whether this node can speak for the target. A predecessor of the target may still believe that it leads the shard, and would say no
+     * to a claim that a majority has. It has a lower epoch than the claim, and gets no greater one. Any other primary gets one here.
+     */
+    boolean mayAnswer(OperatorRequest.ClaimSlots step) {
+        boolean may = knows(step.job()) || state.myself.configEpoch >= step.epoch() || state.myself.id.equals(step.source());
+        if (!may) {
+            higher.want();
+        }
+        return may;
     }
 
     /** Returns why this node will never claim the slots for this job, or null if it may claim them. A refusal is final. */

@@ -7,7 +7,6 @@ import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
-import io.granary.gossip.state.RemoteGrants;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,54 +40,39 @@ final class OpenClaim {
     private final ClusterState state;
     private final Messages messages;
     private final UnresolvedElections unresolved;
-    private final RemoteGrants known;
     private final String job;
-    private final SlotSet slots;
     private final Node rival;
     private final long epoch;
     private final boolean back;
-    private final boolean restored;
+    private SlotSet slots;
     private Stage stage = Stage.STORING;
     private long generation;
     private @Nullable QuorumConfirmation confirmation;
-    private boolean declined;
     private boolean failed;
 
     /**
      * @param rival the other side, which has the slots unless this claim succeeds
      * @param back whether this node is the source, and takes the slots back
-     * @param restored whether the claim is from before a restart
      */
-    OpenClaim(
-            ClusterState state,
-            Messages messages,
-            UnresolvedElections unresolved,
-            RemoteGrants known,
-            OpenHandOver open,
-            Node rival,
-            boolean back,
-            boolean restored) {
+    OpenClaim(ClusterState state, Messages messages, UnresolvedElections unresolved, OpenHandOver open, Node rival, boolean back) {
         this.state = state;
         this.messages = messages;
         this.unresolved = unresolved;
-        this.known = known;
         this.job = open.job();
         this.slots = open.slots();
         this.epoch = open.epoch();
         this.rival = rival;
         this.back = back;
-        this.restored = restored;
-        this.generation = restored ? 0 : state.out.nextGeneration();
+        this.generation = state.out.nextGeneration();
     }
 
     /**
-     * Makes this node the owner of the slots. Other nodes are told later, except about slots that this node has already claimed
-     * in its messages.
+     * Makes this node the owner of the slots. Other nodes are told when that is stored. Slots that this node owns already stay in its
+     * messages, because a voter would take a message without them for the end of the claim.
      */
     void begin() {
-        SlotSet told = restored ? SlotSet.EMPTY : state.myself.slots().minus(state.handOver.untold);
+        state.handOver.untold = slots.minus(state.myself.slots());
         state.assign(slots, state.myself);
-        state.handOver.untold = slots.minus(told);
         state.changedDurably();
     }
 
@@ -113,25 +97,6 @@ final class OpenClaim {
         return stage == Stage.ENDING ? null : new OpenHandOver(OpenHandOver.Stage.CLAIM, job, slots, rival.id, state.myself.configEpoch);
     }
 
-    /**
-     * Whether this target wants to leave the slots to another node, because it has restarted without their data. It waits as
-     * long as another node has the data and may ask for the slots. Until then it tells no node about its claim, because a
-     * replica that knew of the claim would not have the data either.
-     *
-     * <p>A source without a grant never asks. The successor of a target may have inherited its claim just after the source had got
-     * its answer and deleted the keys.
-     */
-    boolean isUnwanted() {
-        boolean sourceMayAsk = state.node(rival.id) == rival && rival.isPrimary() && !known.hasHeard(rival);
-        return !back && restored && state.data.hollow && (sourceMayAsk || known.isOpen(job));
-    }
-
-    /** Gives the claim up: the source has the data, and takes the slots back. */
-    void decline() {
-        declined = true;
-        state.changedDurably();
-    }
-
     void answered(Node node, BusHeader pong) {
         if (confirmation != null) {
             confirmation.answered(node, pong);
@@ -139,7 +104,7 @@ final class OpenClaim {
     }
 
     void saveFailed() {
-        failed = stage == Stage.STORING && !back;
+        failed = stage == Stage.STORING && !back && !state.handOver.untold.isEmpty();
     }
 
     void tick() {
@@ -149,18 +114,13 @@ final class OpenClaim {
     }
 
     Outcome step() {
-        if (!state.myself.slots().containsAll(slots)) {
+        // A target goes on without a slot that an operator has given to another node: it may have the only copy of the rest.
+        slots = back ? slots : slots.and(state.myself.slots());
+        if (slots.isEmpty() || !state.myself.slots().containsAll(slots)) {
             return Outcome.LOST;
         }
         if (failed) {
             return Outcome.UNDONE;
-        }
-        if (declined) {
-            return Outcome.LOST;
-        }
-        if (isUnwanted()) {
-            hide();
-            return Outcome.OPEN;
         }
         if (stage == Stage.STORING && state.out.isStored(generation)) {
             tell(Stage.TELLING_REPLICAS, true);
@@ -178,13 +138,6 @@ final class OpenClaim {
             state.changedDurably();
         }
         return stage == Stage.ENDING && state.out.isStored(generation) ? Outcome.CONFIRMED : Outcome.OPEN;
-    }
-
-    private void hide() {
-        stage = Stage.STORING;
-        confirmation = null;
-        state.handOver.toldReplicas = false;
-        state.handOver.untold = slots;
     }
 
     private QuorumConfirmation tell(Stage next, boolean onlyReplicas) {
@@ -232,16 +185,12 @@ final class OpenClaim {
                 && question.isGivenByMajority(voters());
     }
 
-    /** Ends the claim with any outcome. If the claim has failed, the target gives up the remaining slots. */
+    /** Ends the claim with any outcome. */
     void end(Outcome outcome) {
         state.handOver.untold = SlotSet.EMPTY;
         state.handOver.toldReplicas = false;
-        if (!back && outcome == Outcome.UNDONE) {
+        if (outcome == Outcome.UNDONE) {
             state.assign(slots, rival);
-        } else if (!back && outcome == Outcome.LOST) {
-            SlotSet left = slots.and(state.myself.slots());
-            state.release(left);
-            state.dropKeys(left);
         }
         state.changedDurably();
     }

@@ -41,18 +41,19 @@ final class RightToClaim {
 
     /**
      * Whether the slots have already been handed on: the source has none of them any more, and this node imports none for this
-     * job. Then a majority has confirmed the claim before, since the slots could not have been passed on in part otherwise, or
-     * another node was elected in the source's place. If another node of this shard has a slot, the answer is false: that may
-     * be the claim itself, which may not be confirmed yet.
+     * job. Then a majority has confirmed the claim before, since the slots could not have been passed on otherwise. If another node of
+     * this shard has a slot, the answer is false: that may be the claim itself, which may not be confirmed yet. So it is for a
+     * successor of the source, because the source must keep its keys as long as it may be elected anew.
      */
     boolean hasGoneOn(OperatorRequest.ClaimSlots step) {
         if (imports.knows(step.job()) || step.slots().intersects(state.abandoned())) {
             return false;
         }
+        Node source = state.node(step.source());
         SlotSet unowned = step.slots();
         for (Node owner : state.ownersOf(step.slots())) {
             boolean undecided = owner != state.myself && owner.shard().equals(state.myself.shard());
-            if (undecided || isSources(owner, step)) {
+            if (undecided || source != null && owner.shard().equals(source.shard())) {
                 return false;
             }
             unowned = unowned.minus(owner.slots());

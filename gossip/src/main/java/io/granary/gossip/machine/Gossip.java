@@ -118,7 +118,7 @@ public final class Gossip {
         this.migration = new ReplicaMigration(state, role);
         this.unconfirmed = new UnconfirmedClaims(state, messages);
         IgnoredClaims ignoredClaims = new IgnoredClaims(state);
-        SlotClaims claims = new SlotClaims(state, messages, role, ignoredClaims, unconfirmed);
+        SlotClaims claims = new SlotClaims(state, messages, role, ignoredClaims, unconfirmed, known);
         this.health = new ClusterHealth(state);
         this.links = new Links(state, messages);
         this.pinging = new Pinging(state, messages, links, health);
@@ -203,7 +203,7 @@ public final class Gossip {
         }
         switch (input) {
             case Input.Started _ -> started();
-            case Input.StartedBehind _ -> startedBehind();
+            case Input.StartedBehind _ -> safety.stepDown().begin();
             case Input.Tick _ -> tick();
             case Input.LinkUp up -> links.up(up.link(), up.localIp());
             case Input.LinkDown down -> linkDown(down);
@@ -238,11 +238,6 @@ public final class Gossip {
         } else {
             operators.asked(number, request);
         }
-    }
-
-    private void startedBehind() {
-        state.data.startedWithLess = true;
-        safety.stepDown().begin();
     }
 
     private void linkDown(Input.LinkDown down) {

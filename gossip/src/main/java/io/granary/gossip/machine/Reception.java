@@ -270,15 +270,14 @@ final class Reception {
 
     private void slots(Link link, Node sender, BusHeader header) {
         Node claimant = sender.isPrimary() ? sender : sender.primary;
-        if (sender == state.myself.primary && sender.isPrimary()) {
-            state.handOver.claimedByPrimary = header.slots();
-        }
         if (claimant == null || claimant.slots().equals(header.slots()) && state.abandoned().isEmpty()) {
             return;
         }
         if (sender.isPrimary()) {
-            handOver.heard(sender, header);
             claims.claimed(sender, header.configEpoch(), header.slots());
+        } else if (header.slots().isEmpty() && header.stamp() != null && claimant.isFailing() && claimant.isVoter()) {
+            // The replica has missed the first slots of its primary, and would never stand for election.
+            messages.update(link, claimant);
         }
         claims.correct(link, claimant, header.configEpoch(), header.slots());
     }
@@ -308,7 +307,7 @@ final class Reception {
                 told.add(grant);
             }
         }
-        grants.heard(sender, told, news);
+        grants.heard(sender, heartbeat.header(), told, news);
     }
 
     /**

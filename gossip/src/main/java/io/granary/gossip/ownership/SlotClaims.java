@@ -10,6 +10,7 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
+import io.granary.gossip.state.RemoteGrants;
 import io.granary.slots.SlotSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>THE FOUR EXCEPTIONS. (1) Gossip does not change a slot that is open here with SETSLOT IMPORTING, since the operator who
  * moves it will say when it is done. (2) A slot that its owner stops to claim stays with it, because clients must be sent somewhere.
- * It is marked as abandoned, so that any claim takes it, and no node is told of it as a fact. (3) A claimer with an older
+ * It is marked as abandoned, so that no node is told of it as a fact. Any claim takes it, unless it is being handed over. (3) A claimer with an older
  * epoch than the owner's is told by UPDATE who owns the slot, because after a partition the owner itself may not be able to
  * tell. (4) A primary that becomes a replica of its shard's new primary hands over all slots at once.
  *
@@ -45,13 +46,17 @@ public final class SlotClaims {
     private final OwnRole role;
     private final IgnoredClaims ignoredClaims;
     private final UnconfirmedClaims unconfirmed;
+    private final RemoteGrants grants;
 
-    public SlotClaims(ClusterState state, Messages messages, OwnRole role, IgnoredClaims ignoredClaims, UnconfirmedClaims unconfirmed) {
+    public SlotClaims(
+            ClusterState state, Messages messages, OwnRole role, IgnoredClaims ignoredClaims, UnconfirmedClaims unconfirmed,
+            RemoteGrants grants) {
         this.state = state;
         this.messages = messages;
         this.role = role;
         this.ignoredClaims = ignoredClaims;
         this.unconfirmed = unconfirmed;
+        this.grants = grants;
     }
 
     /** What a claim has changed. {@code expected} is true if all slots were being migrated to the claimer with SETSLOT. */
@@ -116,7 +121,7 @@ public final class SlotClaims {
     private SlotSet better(SlotSet slots, Node owner, Node claimer, long epoch) {
         return owner.configEpoch < epoch
                 ? slots
-                : slots.and(state.abandoned()).plus(unconfirmed.stepDown(slots, claimer, epoch));
+                : slots.and(state.abandoned()).minus(grants.reservedAgainst(claimer)).plus(unconfirmed.stepDown(slots, claimer, epoch));
     }
 
     /** The claimer takes slots from one owner, or null for slots without an owner. */
@@ -188,10 +193,11 @@ public final class SlotClaims {
             return;
         }
         boolean sameShard = claimer.shard().equals(mine.shard());
-        if (mine == state.myself && !state.handOver.kept.isEmpty() && !sameShard) {
-            state.handOver.emptiedBy = claimer;
-        } else {
+        if (sameShard || state.handOver.kept.isEmpty()) {
             role.followSuccessor(claimer);
+        } else if (mine == state.myself) {
+            // The slots may still come back. The replicas wait, too, and then go where this node goes.
+            state.handOver.emptiedBy = claimer;
         }
     }
 
@@ -293,6 +299,10 @@ public final class SlotClaims {
             leave(node, successor != state.myself ? successor : null, claimed);
             state.becomes(node, NodeFlag.REPLICA);
             state.changedDurably();
+            if (successor != null && header.stamp() != null && !claimed.isEmpty()) {
+                // This message ends the contest of the node. So this node must also learn whether the successor has won slots of a hand-over.
+                claimed(successor, epoch, claimed);
+            }
         } else if (!node.isReplica()) {
             state.becomes(node, NodeFlag.REPLICA);
         }

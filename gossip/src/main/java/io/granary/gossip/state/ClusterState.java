@@ -145,7 +145,6 @@ public final class ClusterState {
         node.primary = primary;
         if (node == myself) {
             lost.forgetPrimary();
-            handOver.claimedByPrimary = SlotSet.EMPTY;
         }
         node.hadReplicas = primary == null && left != null && left.hadReplicas;
         if (primary != null) {

@@ -159,7 +159,8 @@ public final class Messages {
         tellGranaryNodes();
     }
 
-    private void tellGranaryNodes() {
+    /** Sends a pong to all other Granary nodes at once, because something has changed that only they understand. */
+    public void tellGranaryNodes() {
         for (Node node : state.nodes()) {
             Link link = BusSender.linkTo(node);
             if (link != null && node.newest != null) {
@@ -188,12 +189,12 @@ public final class Messages {
             Link link, MessageType type, BusHeader header, boolean gossips, boolean readsExtensions) {
         List<GossipEntry> entries = gossips ? gossip.full(link.node) : gossip.contested(link.node);
         // a node that is asked to confirm a grant has to know the grant
-        boolean granting = header.requireStamp().sure() && state.handOver.granting != null;
+        boolean granting = header.requireStamp().sure() && !state.handOver.granting.isEmpty();
         boolean names = readsExtensions && (gossips || BusSender.isForeign(link));
         boolean insider = state.handOver.toldReplicas && link.node != null && link.node.primary == state.myself;
         return new BusMessage.Heartbeat(
                 type,
-                insider ? header.with(state.myself.slots().minus(state.handOver.doubted)) : header,
+                insider ? header.with(state.myself.slots()) : header,
                 entries,
                 names || granting ? extensions.of(link) : List.of());
     }
@@ -307,7 +308,7 @@ public final class Messages {
             List<PingExtension> told = new ArrayList<>();
             if (!grants.isEmpty()) {
                 told.addAll(extensions.of(link));
-                grants.stream().filter(grant -> grant != state.handOver.granting)
+                grants.stream().filter(grant -> !grant.holder().equals(state.myself.id))
                         .forEach(grant -> told.add(new PingExtension.Granted(grant)));
             }
             sender.sendAfterSave(

@@ -2,7 +2,7 @@ package io.granary.gossip.state;
 
 import io.granary.gossip.ReplicationStatus;
 
-/** How complete the data of this node is. It decides whether this node may lead its shard, and with which slots. */
+/** How complete the data of this node is. It decides whether this node may lead its shard. */
 public final class OwnData {
 
     /** The last known state of this node's replication. */
@@ -14,18 +14,6 @@ public final class OwnData {
      */
     public boolean newcomer;
 
-    /**
-     * Whether this process was a primary, was replaced, and has not been in sync with a primary since. Then it lacks all later
-     * writes.
-     */
-    public boolean outOfStep;
-
-    /** Whether this process began with less data than an earlier one had. */
-    public boolean startedWithLess;
-
     /** Whether this node is a primary that has lost data and waits for a replica to replace it; see {@code StepDown}. */
     public boolean behind;
-
-    /** Whether this primary serves incomplete data because no replica had more: it was {@link #behind}. */
-    public boolean hollow;
 }

@@ -39,9 +39,10 @@ final class PingExtensions {
         Node receiver = link.node;
         boolean foreign = receiver == null || receiver.newest == null && receiver.dataReceivedMs > 0;
         // a node that has not stored its election yet speaks as a replica, and a replica has granted nothing
-        SlotGrant granting = state.handOver.granting;
-        if (granting != null && state.failover.succeeded == null && !foreign) {
-            extensions.add(new PingExtension.Granted(granting));
+        if (state.failover.succeeded == null && !foreign) {
+            for (SlotGrant grant : state.handOver.granting) {
+                extensions.add(new PingExtension.Granted(grant));
+            }
         }
         if (!state.myself.hostname.isEmpty()) {
             extensions.add(new PingExtension.Hostname(state.myself.hostname));

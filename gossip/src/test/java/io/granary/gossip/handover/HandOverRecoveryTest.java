@@ -6,89 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.HandOvers;
 import io.granary.gossip.Input;
-import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
-import io.granary.gossip.ReplicationStatus;
-import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
-import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver.Stage;
 import io.granary.slots.SlotSet;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Hand-overs whose source or target is replaced between the grant and the answer. There are four primaries, and the first two have a
- * replica each.
- */
-final class HandOverRecoveryTest {
-
-    private static final String JOB = "ab".repeat(20);
-    private static final SlotSet SLOTS = SlotSet.range(10, 19);
-
-    private final Neighbourhood hood = new Neighbourhood();
-    private Machine source;
-    private Machine target;
-    private Machine third;
-    private Machine sourcesReplica;
-    private Machine targetsReplica;
-    private long epoch;
-
-    @BeforeEach
-    void grant() {
-        List<Machine> machines = hood.cluster(4);
-        source = machines.get(0);
-        target = machines.get(1);
-        third = machines.get(2);
-        sourcesReplica = replica(source);
-        targetsReplica = replica(target);
-        epoch = Long.parseLong(target.ask(new OperatorRequest.PrepareClaim(JOB, SLOTS, source.id())));
-        assertEquals("OK", source.ask(new OperatorRequest.GrantSlots(JOB, SLOTS, target.id(), epoch)));
-    }
-
-    private Machine replica(Machine primary) {
-        Machine replica = hood.machine();
-        hood.meet(replica, primary);
-        hood.pass(1000);
-        assertEquals("OK", replica.ask(new OperatorRequest.Replicate(primary.id().hex(), false)));
-        replicate(replica, 0);
-        hood.pass(1000);
-        return replica;
-    }
-
-    private static void replicate(Machine replica, long silenceMs) {
-        replica.give(new Input.Replicated(new ReplicationStatus(100, silenceMs, true, silenceMs < Long.MAX_VALUE)));
-    }
-
-    private String claim(Machine asked, Machine asking) {
-        return asked.ask(new OperatorRequest.ClaimSlots(
-                JOB, SLOTS, asking.id(), asking.view.myself().configEpoch(), epoch));
-    }
-
-    private void awaitElection(Machine replica, long silenceMs) {
-        for (int i = 0; i < 100 && replica.view.myself().is(NodeFlag.REPLICA); i++) {
-            replicate(replica, silenceMs);
-            hood.pass(100);
-        }
-        assertTrue(replica.view.myself().isPrimary(), replica.log::toString);
-        hood.pass(1000);
-    }
-
-    private void restartWithLess(Machine machine) {
-        machine.start();
-        machine.give(new Input.StartedBehind());
-    }
-
-    private void isEverywhere(Machine owner) {
-        for (Machine machine : hood.machines) {
-            if (machine.up) {
-                assertEquals(owner.id(), machine.view.owner(15).id());
-            }
-        }
-    }
+/** Hand-overs whose source or target is replaced between the grant and the answer. */
+final class HandOverRecoveryTest extends GrantedSlots {
 
     private static boolean isWitness(Machine machine) {
         return new String(machine.disk, StandardCharsets.ISO_8859_1).contains(" grants ");
@@ -113,33 +41,6 @@ final class HandOverRecoveryTest {
         assertEquals(HandOvers.NONE, sourcesReplica.view.handOvers());
         isEverywhere(sourcesReplica);
         assertEquals("ERR slot 10 is " + sourcesReplica.id() + "'s", claim(target, source));
-    }
-
-    /** The source's replica has seen the target's claim. The target then gives the slots up, because it has lost the data. */
-    @Test
-    void theSuccessorOfTheSourceTakesBackWhatTheTargetGivesUp() {
-        targetsReplica.stop();
-        hood.pass(2000);
-        hood.isolate(target, source, sourcesReplica);
-        claim(target, source);
-        hood.pass(300);
-        assertEquals(target.id(), sourcesReplica.view.owner(15).id());
-        target.stop();
-        source.stop();
-        hood.heal();
-        restartWithLess(target);
-        targetsReplica.start();
-        targetsReplica.give(new Input.StartedBehind());
-        targetsReplica.give(new Input.Replicated(new ReplicationStatus(0, Long.MAX_VALUE, false, false)));
-        awaitElection(sourcesReplica, 0);
-        assertEquals(JOB, sourcesReplica.view.handOvers().grants().getFirst().job());
-        assertEquals(List.of(), sourcesReplica.dropped, "the data is nowhere else");
-        assertTrue(claim(target, sourcesReplica).startsWith(HandOvers.NO_CLAIM), target.log::toString);
-        sourcesReplica.ask(new OperatorRequest.RevokeGrant(JOB));
-        hood.pass(2000);
-        assertEquals("OK", sourcesReplica.answer.text());
-        assertEquals(HandOvers.NONE, sourcesReplica.view.handOvers());
-        isEverywhere(sourcesReplica);
     }
 
     private void claimBeforeTheTargetDies() {
@@ -182,16 +83,6 @@ final class HandOverRecoveryTest {
         isEverywhere(target);
     }
 
-    private void restartTargetsShardAndElectItsReplica() {
-        hood.heal();
-        restartWithLess(targetsReplica);
-        replicate(targetsReplica, Long.MAX_VALUE);
-        target.start();
-        target.give(new Input.Replicated(new ReplicationStatus(50, 0, true, true)));
-        target.give(new Input.StartedBehind());
-        awaitElection(targetsReplica, Long.MAX_VALUE);
-    }
-
     /** The replica of the target starts again with the grant in its nodes file, and is elected while the source is down. */
     private void electWithoutTheSource() {
         source.stop();
@@ -215,19 +106,6 @@ final class HandOverRecoveryTest {
         isEverywhere(targetsReplica);
     }
 
-    @Test
-    void aSuccessorOfTheTargetLeavesTheSlotsToASourceThatComesBackWithItsGrant() {
-        sourcesReplica.stop();
-        hood.pass(2000);
-        claimBeforeTheTargetDies();
-        targetsReplica.stop();
-        electWithoutTheSource();
-        assertTrue(claim(targetsReplica, source).startsWith(HandOvers.NO_CLAIM), targetsReplica.log::toString);
-        source.ask(new OperatorRequest.RevokeGrant(JOB));
-        hood.pass(3000);
-        isEverywhere(source);
-    }
-
     /** The source has got the answer of the target, and ends its grant only after the election. */
     @Test
     void aSuccessorOfTheTargetKeepsTheSlotsIfTheGrantThatItHasHeardEnds() {
@@ -243,15 +121,6 @@ final class HandOverRecoveryTest {
         isEverywhere(targetsReplica);
     }
 
-    /** Does what the driver of a source does with each grant in its view, if the successor of the target says no. */
-    private void settleGrants(Machine holder) {
-        for (HandOvers.Grant grant : holder.view.handOvers().grants()) {
-            assertTrue(claim(targetsReplica, holder).startsWith(HandOvers.NO_CLAIM));
-            holder.ask(new OperatorRequest.RevokeGrant(grant.job()));
-        }
-        hood.pass(3000);
-    }
-
     @Test
     void aSourceThatHasEndedItsGrantWithoutHearingTheClaimDoesNotAskAgain() {
         sourcesReplica.stop();
@@ -265,7 +134,7 @@ final class HandOverRecoveryTest {
         target.stop();
         restartTargetsShardAndElectItsReplica();
         source.start();
-        settleGrants(source);
+        hood.pass(3000);
         assertEquals(List.of(), targetsReplica.dropped, targetsReplica.log::toString);
         assertEquals(HandOvers.NONE, targetsReplica.view.handOvers());
         assertEquals(HandOvers.NONE, source.view.handOvers());
@@ -284,26 +153,14 @@ final class HandOverRecoveryTest {
         restartTargetsShardAndElectItsReplica();
         sourcesReplica.paused = false;
         awaitElection(sourcesReplica, 0);
-        settleGrants(sourcesReplica);
+        settleGrants(sourcesReplica, targetsReplica);
         assertEquals(List.of(), targetsReplica.dropped, targetsReplica.log::toString);
         isEverywhere(targetsReplica);
-    }
-
-    /** Restarts a machine as if it had stored these claims. */
-    private static void restartWith(Machine machine, OpenHandOver... claims) {
-        machine.stop();
-        NodesFile file = ((NodesFile.Loaded) NodesFile.load(machine.disk, null)).file();
-        machine.disk = new NodesFile(
-                file.nodes(), file.migrating(), file.importing(), file.currentEpoch(), file.lastVoteEpoch(), file.contested(),
-                List.of(claims), file.abandoned(), file.grants(), file.arrivals(), file.newcomer())
-                .text().getBytes(StandardCharsets.ISO_8859_1);
-        machine.start();
     }
 
     @Test
     void aClaimThatHasWaitedLeavesOutASlotThatWasLostMeanwhile() {
         assertEquals("OK", claim(target, source));
-        Machine fourth = hood.machines.get(3);
         List.of(sourcesReplica, source, fourth).forEach(Machine::stop);
         restartWith(
                 target,
@@ -322,73 +179,104 @@ final class HandOverRecoveryTest {
         isEverywhere(third);
     }
 
-    /** Release 0.1 has stored the claim with the epoch of the successor's first election, and the successor has won another one. */
+    /** The source's replica has seen the claim. The target's replica was down then, and no voter has heard the claim. */
     @Test
-    void anInheritedClaimThatTheLastReleaseHasStoredIsNotDoubtful() {
+    void theSuccessorOfTheSourceTakesBackWhatTheSuccessorOfTheTargetHasNotWon() {
+        targetsReplica.stop();
+        hood.pass(2000);
+        hood.isolate(target, sourcesReplica);
+        claim(target, source);
+        hood.pass(300);
+        assertEquals(target.id(), sourcesReplica.view.owner(15).id());
+        target.stop();
+        hood.heal();
+        hood.separate(sourcesReplica, source, third, fourth, targetsReplica);
+        targetsReplica.start();
+        awaitElection(targetsReplica, 0);
+        source.stop();
+        hood.heal();
+        awaitElection(sourcesReplica, 0);
+        assertEquals(List.of(), sourcesReplica.dropped, "the data is nowhere else");
+        settleGrants(sourcesReplica, targetsReplica);
+        assertEquals(HandOvers.NONE, sourcesReplica.view.handOvers());
+        isEverywhere(sourcesReplica);
+    }
+
+    @Test
+    void theSuccessorsOfBothSidesCompleteTheMoveWithoutTheirPredecessors() {
         assertEquals("OK", claim(target, source));
+        source.stop();
+        awaitElection(sourcesReplica, 0);
         target.stop();
         awaitElection(targetsReplica, 0);
-        long firstElection = targetsReplica.view.myself().configEpoch();
-        third.ask(new OperatorRequest.BumpEpoch());
-        hood.pass(1000);
-        targetsReplica.ask(new OperatorRequest.BumpEpoch());
-        hood.pass(1000);
-        assertTrue(targetsReplica.view.myself().configEpoch() > firstElection);
-        restartWith(targetsReplica, new OpenHandOver(Stage.CLAIM, JOB, SLOTS, source.id(), firstElection));
-        hood.pass(3000);
-        assertEquals("OK", claim(targetsReplica, source));
+        assertEquals(HandOvers.NONE, targetsReplica.view.handOvers());
+        settleGrants(sourcesReplica, targetsReplica);
+        assertEquals(HandOvers.NONE, sourcesReplica.view.handOvers());
         isEverywhere(targetsReplica);
     }
 
-    /** The source takes the slots back, while the successor of the target is down with its doubtful claim. */
-    private void takeBackUnheard() {
+    /** One voter has missed the end of a grant, whose epoch is greater than that of the open one. */
+    @Test
+    void theSuccessorOfTheSourceInheritsAnOpenGrantBesideOneThatIsOver() {
+        settleGrants(source, target);
+        Move over = grant("cd", SlotSet.range(20, 29), source, third);
+        fourth.stop();
+        settleGrants(source, third);
+        Move open = grant("ef", SlotSet.range(30, 39), source, target);
+        assertTrue(over.epoch() > open.epoch());
+        assertEquals("OK", open.claimAt(target));
+        source.stop();
+        fourth.start();
+        awaitElection(sourcesReplica, 0);
+        assertEquals(over.slots().plus(open.slots()), sourcesReplica.view.handOvers().kept());
+        assertFalse(sourcesReplica.dropped.contains(35));
+
         sourcesReplica.stop();
+        sourcesReplica.start();
+        hood.pass(3000);
+        settleGrants(sourcesReplica, third, target);
+        settleGrants(sourcesReplica, third, target);
+        assertEquals(HandOvers.NONE, sourcesReplica.view.handOvers());
+        assertTrue(sourcesReplica.dropped.contains(35));
+    }
+
+    /** A successor of the source may inherit a grant that is long over. Both sides then wait for each other's answer. */
+    @Test
+    void aGrantThatIsOverDoesNotHoldUpTheAnswerToALaterOne() {
+        settleGrants(source, target);
+        Move back = grant("cd", SLOTS, target, source);
+        restartWith(source, new OpenHandOver(Stage.GRANT, JOB, SLOTS, target.id(), epoch));
+        hood.pass(3000);
+        assertTrue(back.claimAt(source).startsWith(HandOvers.NO_CLAIM), source.answer::toString);
+    }
+
+    @Test
+    void aReplicaThatWasDownLearnsOfTheFirstSlotsOfItsFailedPrimary() {
+        settleGrants(source, target);
+        Machine empty = member();
+        Machine replica = replica(empty);
+        replica.stop();
         hood.pass(2000);
-        claimBeforeTheTargetDies();
-        targetsReplica.stop();
-        electWithoutTheSource();
-        target.stop();
-        targetsReplica.stop();
-        assertEquals("OK", source.ask(new OperatorRequest.RevokeGrant(JOB)));
+        grant("cd", SLOTS, target, empty);
+        settleGrants(target, empty);
+        empty.stop();
+        replica.start();
+        awaitElection(replica, 0);
+        isEverywhere(replica);
     }
 
+    /** The source may still take the slots back, and its replica has the second copy of their keys. */
     @Test
-    void aSuccessorOfTheTargetLeavesTheSlotsToASourceThatHasTakenThemBack() {
-        takeBackUnheard();
-        targetsReplica.start();
+    void theReplicaOfASourceThatGivesAwayAllItsSlotsStaysUntilTheEnd() {
+        settleGrants(source, target);
+        Move all = grant("cd", SlotSet.ALL.filter(source.view::isMine), source, third);
+        hood.isolate(third, sourcesReplica);
+        all.claimAt(third);
+        hood.pass(300);
+        assertEquals(source.id(), sourcesReplica.view.myself().primary());
+        hood.heal();
         hood.pass(3000);
-        assertEquals(HandOvers.NONE, targetsReplica.view.handOvers());
-        isEverywhere(source);
-    }
-
-    @Test
-    void aSuccessorOfTheTargetWaitsForAPrimaryThatMayHaveGotTheSlotsSince() {
-        takeBackUnheard();
-        String next = "cd".repeat(20);
-        long nextEpoch = Long.parseLong(third.ask(new OperatorRequest.PrepareClaim(next, SLOTS, source.id())));
-        assertEquals("OK", source.ask(new OperatorRequest.GrantSlots(next, SLOTS, third.id(), nextEpoch)));
-        assertEquals("OK", third.ask(new OperatorRequest.ClaimSlots(next, SLOTS, source.id(), epoch + 1, nextEpoch)));
-        assertEquals("OK", source.ask(new OperatorRequest.EndGrant(next)));
-        third.stop();
-        targetsReplica.start();
-        hood.pass(3000);
-        assertEquals(SLOTS, targetsReplica.view.handOvers().frozen());
-        assertFalse(targetsReplica.sent.getLast().header().slots().intersects(SLOTS));
-        third.start();
-        hood.pass(3000);
-        isEverywhere(third);
-    }
-
-    @Test
-    void aSuccessorOfTheTargetThatHasNotTheDataLeavesTheSlotsToTheSource() {
-        claimBeforeTheTargetDies();
-        targetsReplica.stop();
-        restartTargetsShardAndElectItsReplica();
-        assertTrue(claim(targetsReplica, source).startsWith(HandOvers.NO_CLAIM));
-        assertTrue(targetsReplica.logged("Slots 10-19 are left to " + source.id()), targetsReplica.log::toString);
-        assertFalse(targetsReplica.view.isMine(15));
-        assertEquals("OK", source.ask(new OperatorRequest.RevokeGrant(JOB)));
-        isEverywhere(source);
-        assertTrue(targetsReplica.view.isMine(5000));
+        settleGrants(source, third);
+        assertEquals(third.id(), sourcesReplica.view.myself().primary());
     }
 }

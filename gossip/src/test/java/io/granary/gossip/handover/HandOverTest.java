@@ -207,7 +207,8 @@ final class HandOverTest {
         long behindIt = epochOf(source) + 1;
         String answer = target.ask(new OperatorRequest.ClaimSlots(JOB, SLOTS, successor.id(), behindIt, epoch));
         assertTrue(answer.startsWith(HandOvers.NO_CLAIM), answer);
-        assertEquals("OK", target.ask(new OperatorRequest.ClaimSlots(JOB, SLOTS, successor.id(), epoch, epoch)));
+        answer = target.ask(new OperatorRequest.ClaimSlots(JOB, SLOTS, successor.id(), epoch, epoch));
+        assertTrue(answer.startsWith("ERR"), "a replaced source keeps its keys, because it may be elected anew");
     }
 
     /** The old source does not know yet that another node of its shard has replaced it and granted the slots. */
@@ -220,7 +221,7 @@ final class HandOverTest {
         hood.pass(1000);
         long later = epochOf(source) + 1;
         String answer = source.ask(new OperatorRequest.ClaimSlots(JOB, SLOTS, successor.id(), later, later + 1));
-        assertTrue(answer.startsWith(HandOvers.NO_CLAIM), answer);
+        assertTrue(answer.startsWith("ERR"), answer);
     }
 
     @Test

@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Several machines that are connected in memory. Messages arrive at once and are never lost. Time passes only when the test says so. */
@@ -46,7 +47,7 @@ public final class Neighbourhood {
         public boolean up = true;
         public boolean paused;
         final Deque<Input> backlog = new ArrayDeque<>();
-        boolean diskFull;
+        public boolean diskFull;
         public Output.Answer answer;
         public byte[] disk;
         public GossipSettings settings;
@@ -195,6 +196,7 @@ public final class Neighbourhood {
     }
 
     private final List<Machine> island = new ArrayList<>();
+    private final List<Set<Machine>> separated = new ArrayList<>();
 
     /** Cuts these nodes off from all others. They can still reach each other. */
     public void isolate(Machine... machines) {
@@ -202,12 +204,21 @@ public final class Neighbourhood {
         island.addAll(List.of(machines));
     }
 
+    /** Cuts the links between one node and some others. */
+    public void separate(Machine one, Machine... others) {
+        for (Machine other : others) {
+            separated.add(Set.of(one, other));
+        }
+    }
+
     public void heal() {
         island.clear();
+        separated.clear();
     }
 
     private boolean cut(Machine one, Machine other) {
-        return island.contains(one) != island.contains(other) || one.paused || other.paused;
+        return island.contains(one) != island.contains(other) || one.paused || other.paused
+                || one != other && separated.contains(Set.of(one, other));
     }
 
     private Machine at(int busPort) {

@@ -4,6 +4,7 @@ import io.granary.gossip.BusMessage;
 import io.granary.gossip.OperatorRequest.FailoverKind;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -94,6 +95,34 @@ final class FailoverChaos implements Invariant {
         simulation.timeline().in(random.nextLong(3), () -> {
             if (node.incarnation() == life && !mended) {
                 befall(node);
+            }
+        });
+    }
+
+    /** The machines of one room lose their power shortly after each other, this node first. They come back in any order. */
+    void blackOutSoon(SimulatedNode first) {
+        long spreadMs = random.nextBoolean() ? 30 : 1000;
+        for (SimulatedNode node : simulation.nodes()) {
+            if (node == first || random.nextInt(3) > 0) {
+                long offMs = random.nextLong(node == first ? 3 : spreadMs);
+                unlessMended(offMs, node::isAlive, () -> losePower(node));
+                unlessMended(offMs + 1 + random.nextLong(random.nextBoolean() ? 500 : 5 * nodeTimeoutMs), () -> !node.isAlive(), node::start);
+            }
+        }
+    }
+
+    /** A replica may have a write on its disk that its primary has not synced, and no client has heard of. */
+    private void losePower(SimulatedNode node) {
+        if (!node.replication().isPrimary() && random.nextBoolean()) {
+            node.replication().write(random.nextInt(1, Integer.MAX_VALUE));
+        }
+        node.kill(true);
+    }
+
+    private void unlessMended(long delayMs, BooleanSupplier possible, Runnable fault) {
+        simulation.timeline().in(delayMs, () -> {
+            if (!mended && possible.getAsBoolean()) {
+                fault.run();
             }
         });
     }

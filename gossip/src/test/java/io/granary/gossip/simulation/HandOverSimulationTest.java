@@ -33,7 +33,7 @@ final class HandOverSimulationTest {
     void slotsMoveWholeOrNotAtAll(long seed) {
         Simulation simulation = new Simulation(seed);
         RandomGenerator random = simulation.random();
-        int primaries = 3 + random.nextInt(2);
+        int primaries = 3 + random.nextInt(3);
         int replicas = 1 + random.nextInt(2);
         boolean durable = random.nextBoolean();
         // spare replicas go to primaries that have none
@@ -62,6 +62,8 @@ final class HandOverSimulationTest {
         moves.onStep(node -> {
             if (random.nextInt(40) == 0) {
                 chaos.befallSoon(node);
+            } else if (durable && random.nextInt(60) == 0) {
+                chaos.blackOutSoon(node);
             }
         });
         int steps = 10 + random.nextInt(30);

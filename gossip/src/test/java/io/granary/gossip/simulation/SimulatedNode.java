@@ -216,7 +216,8 @@ final class SimulatedNode implements Station {
         leaseNeeded = true;
         tickMs = TICK_MS;
         handle(new Input.Started());
-        if (content != null && replication.startBehind()) {
+        if (content != null) {
+            replication.startBehind();
             handle(new Input.Replicated(replication.status()));
             handle(new Input.StartedBehind());
         }
@@ -338,13 +339,16 @@ final class SimulatedNode implements Station {
             case Output.Save save -> save(save);
             case Output.Publish(ClusterView published) -> view = published;
             case Output.DropKeys _, Output.Restarted _ -> { }
-            case Output.Promote _ -> replication.promote();
+            case Output.Promote(long epoch) -> {
+                replication.promote();
+                replication.beginHistory(epoch);
+            }
             case Output.Follow follow -> replication.follow(follow);
             case Output.PauseWrites(long forMs) -> replication.pause(forMs);
             case Output.ResumeWrites _ -> replication.resume();
             case Output.AwaitOffset(long offset) -> replication.await(offset);
             case Output.Lease(long untilMs) -> leaseUntilMs = untilMs;
-            case Output.Reelected _ -> { }
+            case Output.Reelected(long epoch) -> replication.beginHistory(epoch);
             case Output.ServeBehind _ -> replication.serve();
             case Output.Answer answer -> {
                 Consumer<Output.Answer> asker = questions.remove(answer.number());

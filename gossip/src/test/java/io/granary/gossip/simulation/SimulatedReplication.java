@@ -48,6 +48,9 @@ final class SimulatedReplication {
     private final Map<Long, CountedReplicas> told = new HashMap<>();
     /** The number of writes that were certainly saved; -1 if that is random. */
     private int saved = -1;
+    /** The config epoch in which the history of the data began, and the number of writes before it. */
+    private long historyEpoch = ReplicationStatus.NO_EPOCH;
+    private int historyStart;
 
     SimulatedReplication(SimulatedNode node, Timeline timeline, SimulatedNetwork network, RandomGenerator random) {
         this.node = node;
@@ -134,17 +137,23 @@ final class SimulatedReplication {
     /** Sets whether all data survives the end of the process. */
     void durable(boolean isDurable) {
         durable = isDurable;
+        beginHistory(0);
     }
 
-    /** The process restarts. Returns whether it lacks data. If so, it must not serve replicas before {@link #serve}. */
-    boolean startBehind() {
-        behind = !durable;
-        return behind;
+    /** The process restarts after a crash. It cannot know whether it lacks data, and must not serve replicas before {@link #serve}. */
+    void startBehind() {
+        behind = true;
     }
 
     /** Allows the node to serve the data that it has. */
     void serve() {
         behind = false;
+    }
+
+    /** The node has begun to lead. Only durable data keep the epoch of their history here; the others are compared by offsets. */
+    void beginHistory(long epoch) {
+        historyEpoch = durable ? epoch : ReplicationStatus.NO_EPOCH;
+        historyStart = writes.size();
     }
 
     /** Whether the node has this write at this index. */
@@ -202,7 +211,7 @@ final class SimulatedReplication {
     ReplicationStatus status() {
         long silenceMs = following == null ? 0 : heardMs < 0 ? Long.MAX_VALUE : timeline.nowMs() - heardMs;
         return new ReplicationStatus(
-                offset(), ReplicationStatus.NO_EPOCH, silenceMs, true, following == null || linked, following == null ? null : counted);
+                offset(), historyEpoch, silenceMs, true, following == null || linked, following == null ? null : counted);
     }
 
     void promote() {
@@ -259,6 +268,9 @@ final class SimulatedReplication {
         } else {
             writes = new ArrayList<>(theirs);
             counted = null;
+        }
+        if (writes.size() >= primary.replication().historyStart) {
+            historyEpoch = durable ? primary.replication().historyEpoch : ReplicationStatus.NO_EPOCH;
         }
         linked = true;
         heardMs = timeline.nowMs();
