@@ -209,7 +209,8 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         while (state.phase() == Phase.FIRST_BASE && state.possible() && !stop.getAsBoolean()) {
             look();
             pause();
-            if (rewrites.failure() != null) {
+            // a node that has become a replica meanwhile writes its base file after the full sync
+            if (rewrites.failure() != null && state.possible()) {
                 throw new StartFailure("Can't create the append only file: " + rewrites.failure());
             }
         }
