@@ -101,6 +101,10 @@ public final class HashNumberCommands {
         if (call.recording()) {
             // replicas get the result, because another machine might round differently
             call.rewrite(4).arg("HSET").arg(call.request(), 1).arg(call.request(), 2).arg(bytes, 0, text.length);
+            if (expiryMs != HashValue.NO_EXPIRY) {
+                // HSET removes the expiry
+                call.rewrite(6).arg("HPEXPIREAT").arg(call.request(), 1).arg(expiryMs).arg("FIELDS").arg(1).arg(call.request(), 2);
+            }
         }
         call.reply().bulk(text);
     }
