@@ -34,7 +34,7 @@ final class ClusterStory {
     /** Steps that have begun may go on for so long before the faults end. */
     private static final int LAST_STEP_MS = 300;
     /** No simulated step begins later. Steps that wait for each other take long. */
-    private static final long STEPS_NANOS_MAX = TimeUnit.SECONDS.toNanos(25);
+    private static final long STEPS_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
 
     private final Conditions conditions;
     private final TrialCluster cluster;

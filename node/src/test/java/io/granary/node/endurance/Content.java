@@ -4,11 +4,13 @@ import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -21,8 +23,6 @@ record Content(String digest, Map<String, Long> expiries) {
 
     static final Comparator<Content> BY_DIGEST = Comparator.comparing(Content::digest);
 
-    private static final byte[] PEXPIRETIME = "PEXPIRETIME".getBytes(StandardCharsets.US_ASCII);
-
     static Content of(int port) {
         try (Connection client = Connection.to(port)) {
             String digest = client.ask("DEBUG", "DIGEST").text();
@@ -34,9 +34,8 @@ record Content(String digest, Map<String, Long> expiries) {
     }
 
     private static Map<String, Long> expiries(Connection client) {
-        client.ask("READONLY");
-        List<Frame> keys = client.ask("KEYS", "*") instanceof Frame.Array all ? all.items() : List.of();
-        List<Frame> times = client.askAll(keys.stream().map(key -> List.of(PEXPIRETIME, ((Frame.Bulk) key).bytes())).toList());
+        List<Frame> keys = keys(client);
+        List<Frame> times = askForEach(client, keys, "PEXPIRETIME");
         Map<String, Long> expiries = new TreeMap<>();
         for (int i = 0; i < keys.size(); i++) {
             if (times.get(i) instanceof Frame.IntegerFrame(long time) && time > 0) {
@@ -44,6 +43,16 @@ record Content(String digest, Map<String, Long> expiries) {
             }
         }
         return expiries;
+    }
+
+    private static List<Frame> keys(Connection client) {
+        client.ask("READONLY");
+        return client.ask("KEYS", "*") instanceof Frame.Array all ? all.items() : List.of();
+    }
+
+    private static List<Frame> askForEach(Connection client, List<Frame> keys, String... command) {
+        return client.askAll(keys.stream().map(key -> Stream.concat(Stream.of(command).map(Frame.Bulk::of), Stream.of((Frame.Bulk) key))
+                .map(Frame.Bulk::bytes).toList()).toList());
     }
 
     /** Two equal errors prove nothing. */
@@ -55,10 +64,25 @@ record Content(String digest, Map<String, Long> expiries) {
         return reply.matches("\\p{XDigit}{40}");
     }
 
-    String differenceFrom(Content other) {
-        return "the digests are " + digest + " and " + other.digest + ", and these expiries differ: "
-                + Stream.concat(expiries.entrySet().stream(), other.expiries.entrySet().stream())
-                        .filter(each -> !expiries.entrySet().contains(each) || !other.expiries.entrySet().contains(each)).toList();
+    /** Names the keys of database 0 that differ between two nodes, except those that have expired. */
+    static String difference(int one, int other) {
+        Map<String, String> first = keysOf(one);
+        Map<String, String> second = keysOf(other);
+        return "these keys differ: " + Stream.concat(first.keySet().stream(), second.keySet().stream()).distinct()
+                .filter(key -> !Objects.equals(first.get(key), second.get(key))).toList();
+    }
+
+    /** The digest and the expiry of each key. */
+    private static Map<String, String> keysOf(int port) {
+        try (Connection client = Connection.to(port)) {
+            List<Frame> keys = keys(client);
+            List<Frame> digests = askForEach(client, keys, "DEBUG", "DIGEST-VALUE");
+            List<Frame> times = askForEach(client, keys, "PEXPIRETIME");
+            return IntStream.range(0, keys.size()).boxed()
+                    .collect(Collectors.toMap(i -> keys.get(i).text(), i -> digests.get(i) + " " + times.get(i)));
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     @Override

@@ -130,7 +130,10 @@ final class Director {
         });
     }
 
-    /** A replica hears nothing from its primary for a while. Then the primary fails, with writes that this replica lacks. */
+    /**
+     * A replica hears nothing from its primary for a while. Then the primary fails, with writes that this replica lacks. Another replica,
+     * which has them, may be cut off.
+     */
     private void lag(int replica, Silence silence) {
         List<Integer> shard = cluster.shards().ofNode(replica);
         if (shard.size() < 2 || shard.getFirst() == replica) {
@@ -139,12 +142,21 @@ final class Director {
         int primary = shard.getFirst();
         silences.cut(List.of(primary), List.of(replica), () -> {
             Pause.ms(random(nodeTimeoutMs / 2));
-            if (course != Course.WITHOUT_FILES && ThreadLocalRandom.current().nextBoolean()) {
-                cluster.restart(primary, false, () -> Pause.ms(random(nodeTimeoutMs)));
+            List<Integer> siblings = shard.stream().filter(other -> other != primary && other != replica).toList();
+            if (siblings.isEmpty() || ThreadLocalRandom.current().nextBoolean()) {
+                fail(primary, silence);
             } else {
-                silences.untilReplaced(view -> view.myself().knownPort() == primary, silence);
+                silences.during(siblings.getFirst(), Silence.PARTITION, () -> fail(primary, silence));
             }
         });
+    }
+
+    private void fail(int primary, Silence silence) {
+        if (course != Course.WITHOUT_FILES && ThreadLocalRandom.current().nextBoolean()) {
+            cluster.restart(primary, false, () -> Pause.ms(random(2 * nodeTimeoutMs)));
+        } else {
+            silences.untilReplaced(view -> view.myself().knownPort() == primary, silence);
+        }
     }
 
     private void disturb(int port, Step.Kind kind) {

@@ -35,8 +35,8 @@ record FinalChecks(TrialCluster cluster) {
         for (int replica : cluster.members()) {
             for (int attempt = 0; !equalsItsPrimary(replica); attempt++) {
                 if (System.nanoTime() - deadline > 0) {
-                    return "replica " + replica + " has other data than its primary: "
-                            + Content.of(replica).differenceFrom(Content.of(primaryOf(replica))) + cluster.health().views();
+                    return "replica " + replica + " has other data than its primary; "
+                            + Content.difference(replica, primaryOf(replica)) + cluster.health().views();
                 }
                 Pause.afterAttempt(attempt);
             }

@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /** A simulated host for each node. */
@@ -24,18 +23,9 @@ final class SimulatedMachines implements Machines {
 
     @Override
     public EmbeddedCluster start(ClusterPlan plan, IntFunction<Disk> disks) {
-        return start(plan, disks, EmbeddedCluster::start);
-    }
-
-    /** As {@link #start}, but the nodes do not know each other. */
-    EmbeddedCluster startUnformed(ClusterPlan plan, IntFunction<Disk> disks) {
-        return start(plan, disks, EmbeddedCluster::unformed);
-    }
-
-    private EmbeddedCluster start(ClusterPlan plan, IntFunction<Disk> disks, Function<ClusterPlan, EmbeddedCluster> starter) {
         try {
             // the cluster starts each node on this thread, just after it has asked for the surroundings
-            return starter.apply(plan.in(port -> {
+            return EmbeddedCluster.start(plan.in(port -> {
                 hosts.computeIfAbsent(port, _ -> Simulation.newHost(Integer.toString(port))).enter();
                 return Surroundings.MACHINE.with(disks.apply(port));
             }));

@@ -35,7 +35,7 @@ class SimulatedStepsTest {
     @Tag("soak")
     void anyPlay(@TempDir Path folder) throws IOException {
         switch (Math.floorMod(Simulation.seed(), 10)) {
-            case 0 -> aNodeKeepsItsPromises(folder);
+            case 0, 5 -> aNodeKeepsItsPromises(folder);
             case 3 -> aClusterKeepsItsPromises(folder);
             case 6 -> theRepliesOfAClusterAreLinearizable(folder);
             default -> aClusterKeepsItsPromisesInProduction(folder);

@@ -54,13 +54,22 @@ record SyncWatch(TrialCluster cluster) {
                 List<String> digests = List.of(one.ask("DEBUG", "DIGEST").text(), other.ask("DEBUG", "DIGEST").text());
                 if (digests.stream().allMatch(Content::isDigest) && position.equals(position(one)) && position.equals(position(other))) {
                     return digests.getFirst().equals(digests.getLast()) ? null
-                            : "replica " + replica + " has other data than its primary " + shard.getFirst() + " at " + position.get();
+                            : "replica " + replica + " has other data than its primary " + shard.getFirst() + " at " + position.get()
+                                    + "; a moment later, " + differenceIfReachable(replica, shard.getFirst());
                 }
             } catch (IOException | UncheckedIOException _) {
                 // a step has ended one of the nodes
             }
         }
         return null;
+    }
+
+    private static String differenceIfReachable(int replica, int primary) {
+        try {
+            return Content.difference(replica, primary);
+        } catch (UncheckedIOException failure) {
+            return "a node has ended: " + failure;
+        }
     }
 
     /** The history and the offset; nothing while the node is a replica that may be replacing its data. */

@@ -19,7 +19,7 @@ public final class Features {
     public static final int SEEDS_FOR_ALL = 2;
 
     private static final int FEW_MAX = 4;
-    private static final int PLAYS_PER_FULL_CACHE = 4;
+    private static final int PLAYS_PER_FULL_CACHE = 3;
     private static final int PLAYS_PER_PLAIN_READS = 4;
 
     private Features() {}

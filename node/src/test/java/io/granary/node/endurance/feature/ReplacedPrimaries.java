@@ -3,9 +3,9 @@ package io.granary.node.endurance.feature;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.history.Operation.Outcome;
+import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,20 +19,22 @@ import java.util.stream.IntStream;
  */
 final class ReplacedPrimaries implements ProductionFeature {
 
-    private static final int CLIENTS = 2;
     /** A read waits for the unconfirmed writes of its slot, which would hide a fault. So the keys are in many slots. */
     private static final int KEYS_PER_CLIENT = 10;
     private static final int REQUESTS_PER_WRITE_MAX = 3;
+    private static final int ELECTION_WAIT_MS = 500;
+    private static final int PROMOTION_MS_MAX = 20;
     private static final Duration TIMEOUT = Duration.ofMillis(60);
     private static final Pattern EPOCH = Pattern.compile("cluster_my_epoch:(\\d+)");
 
     private final boolean reads;
-    private final List<Client> clients = new ArrayList<>();
+    private final Client steady = new Client("successor-0");
+    private final Client alert = new Client("successor-1");
+    private final List<Client> clients = List.of(steady, alert);
 
     /** @param reads whether reads are linearizable */
     ReplacedPrimaries(boolean reads) {
         this.reads = reads;
-        IntStream.range(0, CLIENTS).forEach(i -> clients.add(new Client("successor-" + i)));
     }
 
     @Override
@@ -42,12 +44,24 @@ final class ReplacedPrimaries implements ProductionFeature {
 
     @Override
     public void begin(ClusterClient cluster) {
-        clients.forEach(client -> client.keys.forEach(key -> client.write(cluster, key)));
+        clients.forEach(client -> client.keys.forEach(key -> client.write(cluster.anyPort(), key)));
     }
 
     @Override
     public List<Worker> workers() {
-        return List.copyOf(clients);
+        return List.of(cluster -> steady.write(cluster.anyPort(), Load.any(steady.keys)), _ -> writeAtNextWinner());
+    }
+
+    /** A lease that lasts too long shows only just after an election. */
+    private void writeAtNextWinner() {
+        for (int next = Simulation.lines().size(); Simulation.awaitLine(next, ELECTION_WAIT_MS); next++) {
+            Simulation.Line line = Simulation.lines().get(next);
+            if (line.text().contains("New replication ID is")) {
+                Pause.ms(Load.random(PROMOTION_MS_MAX));
+                alert.keys.forEach(key -> alert.write(Integer.parseInt(line.host().name()), key));
+                return;
+            }
+        }
     }
 
     @Override
@@ -60,7 +74,7 @@ final class ReplacedPrimaries implements ProductionFeature {
         clients.forEach(client -> client.witness.close());
     }
 
-    private final class Client implements Worker {
+    private final class Client {
 
         private final Witness witness;
         private final List<String> keys;
@@ -72,14 +86,9 @@ final class ReplacedPrimaries implements ProductionFeature {
             keys = IntStream.range(0, KEYS_PER_CLIENT).mapToObj(i -> name + ":" + i).toList();
         }
 
-        @Override
-        public void work(ClusterClient cluster) {
-            write(cluster, Load.any(keys));
-        }
-
-        /** Begins at any node, so that it finds a new primary early. */
-        void write(ClusterClient cluster, String key) {
-            int port = cluster.anyPort();
+        /** Follows redirections. */
+        void write(int firstPort, String key) {
+            int port = firstPort;
             for (int i = 0; i < REQUESTS_PER_WRITE_MAX && port != 0; i++) {
                 int former = primaries.getOrDefault(key, port);
                 Witness.Report write =

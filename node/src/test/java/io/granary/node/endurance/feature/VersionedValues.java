@@ -3,6 +3,7 @@ package io.granary.node.endurance.feature;
 import static io.granary.node.endurance.feature.Load.words;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,6 +13,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -25,7 +28,9 @@ import java.util.stream.Stream;
  */
 final class VersionedValues implements ProductionFeature {
 
-    private static final int CLIENTS = 3;
+    private static final Pattern SNAPSHOT = Pattern.compile("Starting BGSAVE|rewriting started|saving started|-> snapshotting");
+    private static final int SNAPSHOT_WAIT_MS = 500;
+    private static final int CHANGES_PER_SNAPSHOT = 6;
     /** After so many versions, the value is deleted and begins anew. */
     private static final int VERSIONS_PER_LIFE = 30;
     /** An element is removed so many versions after it was added. */
@@ -90,10 +95,28 @@ final class VersionedValues implements ProductionFeature {
 
     @Override
     public List<Worker> workers() {
-        return Collections.nCopies(CLIENTS, client -> {
-            contested = Load.random(2) == 0 ? contested : any();
-            contested.change(client);
-        });
+        return List.of(this::compete, this::compete, this::changeDuringSnapshot);
+    }
+
+    private void compete(ClusterClient client) throws IOException {
+        contested = Load.random(2) == 0 ? contested : any();
+        contested.change(client);
+    }
+
+    /** Waits for the beginning of a snapshot, and changes the values of a slot while the snapshot may not have reached them. */
+    private void changeDuringSnapshot(ClusterClient client) throws IOException {
+        int next = Simulation.lines().size();
+        while (Simulation.awaitLine(next, SNAPSHOT_WAIT_MS)) {
+            if (SNAPSHOT.matcher(Simulation.lines().get(next++).text()).find()) {
+                String tag = load.anyTag();
+                List<Value> ofSlot = new ArrayList<>(values.stream().filter(value -> value.key.startsWith(tag)).toList());
+                Collections.shuffle(ofSlot, ThreadLocalRandom.current());
+                for (Value value : ofSlot.subList(0, CHANGES_PER_SNAPSHOT)) {
+                    value.change(client);
+                }
+                return;
+            }
+        }
     }
 
     /** A large value costs more time. */
