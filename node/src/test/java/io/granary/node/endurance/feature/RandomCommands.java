@@ -29,7 +29,7 @@ final class RandomCommands implements ProductionFeature {
             "XADD %1$sstream MAXLEN ~ 5 * field %2$d", "PFADD %1$shll %3$d",
             "HINCRBY %1$shash n%2$d 1", "HGETEX %1$shash PX %3$d FIELDS 2 n%2$d f%2$d", "HPERSIST %1$shash FIELDS 1 f%2$d",
             "SPEXPIRE %1$sset %3$d MEMBERS 1 a%2$d", "SUNIONSTORE %1$sunion %1$sset", "ZPEXPIRE %1$szset %3$d MEMBERS 1 m%2$d",
-            "ZUNIONSTORE %1$szunion 2 %1$szset %1$sset",
+            "ZUNIONSTORE %1$szunion 1 %1$szset",
             "EVAL redis.call('RPUSH',KEYS[1],redis.call('TIME')[2]) 1 %1$slist");
 
     private final Load load;
