@@ -1,0 +1,55 @@
+package io.granary.node.endurance;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * How some nodes of a {@link Sweep} fail and return. Its name is, for example, {@code power/P1-then-P2+R2/P1-late}.
+ *
+ * @param first the nodes that fail at the moment
+ * @param second the nodes that fail a little later, while the others have not replaced the first ones yet
+ * @param late the nodes that return only when the others have had the time to replace them
+ */
+record Outage(boolean withoutPower, List<DurableNode> first, List<DurableNode> second, List<DurableNode> late) {
+
+    /**
+     * The outages of each set of the parties of a protocol: one node, a shard, a machine with nodes of two shards, all but one. Then follow
+     * those of all nodes: at once, without one party, and with one party before the others.
+     */
+    static List<Outage> of(List<DurableNode> parties, List<DurableNode> nodes) {
+        List<Outage> outages = new ArrayList<>();
+        for (int bits = 1; bits < (1 << parties.size()) - 1; bits++) {
+            int set = bits;
+            outages.addAll(atOnce(IntStream.range(0, parties.size()).filter(i -> (set >> i & 1) != 0).mapToObj(parties::get).toList()));
+        }
+        outages.addAll(atOnce(nodes));
+        for (DurableNode party : parties) {
+            List<DurableNode> others = nodes.stream().filter(node -> node != party).toList();
+            outages.add(new Outage(true, others, List.of(), List.of()));
+            outages.add(new Outage(true, List.of(party), others, List.of()));
+        }
+        return outages.stream().distinct().toList();
+    }
+
+    /** The order of return matters most after a loss of power, which leaves the nodes of a shard with different data. */
+    private static List<Outage> atOnce(List<DurableNode> nodes) {
+        List<DurableNode> primaries = nodes.stream().filter(node -> node.view().myself().isPrimary()).toList();
+        return List.of(
+                new Outage(false, nodes, List.of(), List.of()),
+                new Outage(true, nodes, List.of(), List.of()),
+                new Outage(true, nodes, List.of(), primaries),
+                new Outage(true, nodes, List.of(), nodes.subList(0, 1)));
+    }
+
+    @Override
+    public String toString() {
+        return (withoutPower ? "power/" : "kill/") + names(first) + (second.isEmpty() ? "" : "-then-" + names(second))
+                + (late.isEmpty() ? "/together" : "/" + names(late) + "-late");
+    }
+
+    private static String names(List<DurableNode> nodes) {
+        return nodes.stream().map(DurableNode::toString).collect(Collectors.joining("+"));
+    }
+}
