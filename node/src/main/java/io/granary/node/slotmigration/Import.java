@@ -61,7 +61,7 @@ final class Import implements StreamSource {
     // Changed with the monitor held.
     private volatile Phase phase = Phase.PREPARING;
     private @Nullable String doomed;
-    /** Whether {@link #prepare} may still change the slots. The data is removed afterwards, because a new import could begin then. */
+    /** Whether {@link #prepare} or {@link #becomeReady} runs. The data is removed afterwards, because a new import could begin then. */
     private boolean preparing = true;
     /** Whether the migration has failed, and the removal of its data has not begun. */
     private boolean uncleaned;
@@ -111,11 +111,13 @@ final class Import implements StreamSource {
             fail(refused.text());
             return refused.text();
         } finally {
-            synchronized (this) {
-                preparing = false;
-            }
-            cleanUpWhenSafe();
+            endPreparing();
         }
+    }
+
+    private synchronized void endPreparing() {
+        preparing = false;
+        cleanUpWhenSafe();
     }
 
     /** Takes the connection over, on its event loop. Returns false if the migration has ended meanwhile. */
@@ -287,6 +289,13 @@ final class Import implements StreamSource {
     }
 
     private void becomeReady() {
+        synchronized (this) {
+            if (phase != Phase.COMPLETE) {
+                return;
+            }
+            // after the clean-up, this step would make the gossip machine remember the import for ever
+            preparing = true;
+        }
         try {
             long epoch = steps.prepare(job.plan());
             synchronized (this) {
@@ -300,6 +309,8 @@ final class Import implements StreamSource {
             answer("+READY " + epoch);
         } catch (HandOverSteps.Refused refused) {
             fail(refused.text());
+        } finally {
+            endPreparing();
         }
     }
 

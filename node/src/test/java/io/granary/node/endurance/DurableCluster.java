@@ -95,6 +95,15 @@ final class DurableCluster implements AutoCloseable {
         return members.stream().filter(DurableNode::isRunning).toList();
     }
 
+    /** Begins to move {@link #SLOT}, and returns as soon as a node logs a text. */
+    void moveUntil(DurableNode target, String text) {
+        int index = Simulation.lines().size();
+        assertThat(beginsMoveTo(target)).isTrue();
+        do {
+            assertThat(Simulation.awaitLine(index, WAIT_MS)).as("a node logs '%s'", text).isTrue();
+        } while (!Simulation.lines().get(index++).text().contains(text));
+    }
+
     // ---- An operator repeats each of these until it returns true. ----
 
     /** Introduces a node to the members that do not know it. */
