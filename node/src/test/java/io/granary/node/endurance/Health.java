@@ -27,13 +27,23 @@ record Health(List<Integer> ports) {
      * quorum, it also knows that it counts, because the primary tells that in its log.
      */
     boolean isInStep() {
+        return isInStep(true);
+    }
+
+    /** As {@link #isInStep}, but one counted replica is enough. With {@code cluster-write-quorum zones}, some replicas never count. */
+    boolean isReplaceable() {
+        return isInStep(false);
+    }
+
+    private boolean isInStep(boolean allCount) {
         long unclaimedReplicas = 0;
         for (int port : ports) {
             String replication = ask(port, "INFO", "replication");
             long online = Pattern.compile("state=online").matcher(replication).results().count();
             if (replication.contains("master_link_status:up")) {
                 unclaimedReplicas++;
-            } else if (replication.contains("role:master") && numbers(replication, "write_quorum_replicas:").allMatch(n -> n == online)
+            } else if (replication.contains("role:master")
+                    && numbers(replication, "write_quorum_replicas:").allMatch(counted -> allCount ? counted == online : counted > 0)
                     && numbers(replication, "master_repl_offset:").allMatch(offset -> replicasReach(port, offset))) {
                 unclaimedReplicas -= online;
             } else {

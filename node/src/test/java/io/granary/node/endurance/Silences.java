@@ -107,7 +107,7 @@ final class Silences {
      * what is wrong.
      */
     String replacePrimary(int slot, Silence silence) {
-        if (!cluster.await(TrialCluster.WHOLE_SECONDS, cluster::isCalm)) {
+        if (!cluster.await(TrialCluster.WHOLE_SECONDS, () -> cluster.isWhole() && cluster.health().isReplaceable())) {
             return "not all replicas may stand for election" + cluster.health().views();
         }
         int before = elections();
