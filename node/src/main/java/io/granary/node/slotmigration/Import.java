@@ -68,7 +68,6 @@ final class Import implements StreamSource {
     /** Why the migration has failed; empty if it has not. */
     private volatile String failure = "";
     private volatile @Nullable Channel channel;
-    private volatile boolean connected;
     private volatile boolean claimed;
     private volatile boolean cancelled;
     /** Whether the gossip machine has accepted the import. If not, any data in these slots belongs to another migration. */
@@ -127,7 +126,6 @@ final class Import implements StreamSource {
                 return false;
             }
             channel = session.channel();
-            connected = true;
             phase = Phase.RECEIVING;
         }
         heardNanos = services.clock().nanos();
@@ -242,7 +240,6 @@ final class Import implements StreamSource {
 
     @Override
     public void ended(String reason) {
-        connected = false;
         arriving.close();
         if (phase == Phase.RECEIVING || phase == Phase.COMPLETE) {
             fail(CONNECTION_LOST + " (" + reason
@@ -456,7 +453,8 @@ final class Import implements StreamSource {
         NodeView owner = steps.owner(job.slots());
         if (owner != null && !owner.id().equals(job.plan().source())) {
             fail("Slots are no longer owned by source node");
-        } else if (phase == Phase.READY && !connected && services.clock().nanos() - askedNanos > ASK_NANOS) {
+        } else if (phase == Phase.READY && services.clock().nanos() - askedNanos > ASK_NANOS) {
+            // the connection proves nothing: it stays open if the source has lost its power
             askedNanos = services.clock().nanos();
             workers.run(this::askSource);
         } else if ((phase == Phase.RECEIVING || phase == Phase.PREPARING) && services.clock().nanos() - heardNanos > settings.patienceNanos()) {
