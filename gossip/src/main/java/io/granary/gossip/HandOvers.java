@@ -8,7 +8,7 @@ import java.util.List;
  *
  * @param grants at most one
  * @param frozen slots of this node to which no write may begin for now: granted away, or claimed and not yet confirmed
- * @param kept slots whose keys must stay as they are until their grant is closed, also if its outcome is known
+ * @param kept slots whose keys must stay as they are until their grant is closed: this node has granted them, or has lost its claim to them
  */
 public record HandOvers(List<Grant> grants, List<Import> imports, SlotSet frozen, SlotSet kept) {
 

@@ -40,6 +40,7 @@ final class Claims {
     private final Grants grants;
     private final Imports imports;
     private final HandOverRecovery recovery;
+    private final LostClaims lost;
     private final RightToClaim rightToClaim;
     private final GrantRevocation revocation;
     private final Queue<Waiting> waiting = new ArrayDeque<>();
@@ -56,7 +57,8 @@ final class Claims {
             RemoteGrants known,
             Grants grants,
             Imports imports,
-            HandOverRecovery recovery) {
+            HandOverRecovery recovery,
+            LostClaims lost) {
         this.state = state;
         this.messages = messages;
         this.unresolved = unresolved;
@@ -64,6 +66,7 @@ final class Claims {
         this.grants = grants;
         this.imports = imports;
         this.recovery = recovery;
+        this.lost = lost;
         this.rightToClaim = new RightToClaim(state, imports);
         this.revocation = new GrantRevocation(state, grants, reelection);
     }
@@ -75,10 +78,9 @@ final class Claims {
 
     /** Goes on with a claim, but not for slots that this node has lost while the claim was waiting. */
     private void resume(OpenHandOver claim) {
+        lost.note(claim);
         SlotSet left = claim.slots().and(state.myself.slots());
-        if (left.isEmpty()) {
-            state.changedDurably();
-        } else {
+        if (!left.isEmpty()) {
             open(new OpenHandOver(Stage.CLAIM, claim.job(), left, claim.other(), claim.epoch()), false);
         }
     }
@@ -272,6 +274,9 @@ final class Claims {
             goOn();
         }
         OpenClaim ended = open;
+        if (ended != null && !ended.isBack()) {
+            lost.note(ended.record());
+        }
         OpenClaim.Outcome outcome = ended == null ? OpenClaim.Outcome.OPEN : ended.step();
         if (ended == null || outcome == OpenClaim.Outcome.OPEN) {
             return false;

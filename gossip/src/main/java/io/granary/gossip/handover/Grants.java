@@ -146,14 +146,7 @@ public final class Grants {
     }
 
     private @Nullable String ask(long number, OperatorRequest.GrantSlots step, boolean grants, long patienceMs) {
-        Node target = state.node(step.target());
-        if (asking != null || open != null) {
-            return "another hand-over is open";
-        }
-        if (target == null || target == state.myself || !target.isPrimary()) {
-            return "no such master to give slots to: " + step.target();
-        }
-        String refusal = refusal(step);
+        String refusal = asking != null || open != null ? "another hand-over is open" : refusal(step);
         if (refusal != null) {
             return refusal;
         }
@@ -170,6 +163,13 @@ public final class Grants {
 
     private @Nullable String refusal(OperatorRequest.GrantSlots step) {
         Node me = state.myself;
+        Node target = state.node(step.target());
+        if (target == null || target == me || !target.isPrimary()) {
+            return "no such master to give slots to: " + step.target();
+        }
+        if (UnresolvedElections.bars(target, target.configEpoch)) {
+            return "the target may have been replaced";
+        }
         if (!me.isPrimary() || step.slots().isEmpty() || !me.slots().containsAll(step.slots())) {
             return "these slots are not mine";
         }

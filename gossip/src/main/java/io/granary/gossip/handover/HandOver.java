@@ -54,6 +54,7 @@ public final class HandOver {
     private final Grants grants;
     private final Imports imports;
     private final HandOverRecovery recovery;
+    private final LostClaims lost;
     private final Claims claims;
 
     public HandOver(
@@ -72,7 +73,8 @@ public final class HandOver {
         this.grants = new Grants(state, messages);
         this.imports = new Imports(state, higher);
         this.recovery = new HandOverRecovery(state, known, grants);
-        this.claims = new Claims(state, messages, unresolved, reelection, known, grants, imports, recovery);
+        this.lost = new LostClaims(state, known);
+        this.claims = new Claims(state, messages, unresolved, reelection, known, grants, imports, recovery, lost);
     }
 
     /** Restores the hand-overs that an earlier process has left open. To be called when the nodes and their slots are known. */
@@ -97,6 +99,7 @@ public final class HandOver {
     public List<OpenHandOver> stored() {
         List<OpenHandOver> stored = new ArrayList<>(imports.stored());
         stored.addAll(recovery.stored());
+        stored.addAll(lost.stored());
         OpenClaim claim = claims.open();
         OpenHandOver taken = claim == null ? null : claim.stored();
         boolean back = claim != null && claim.isBack();
@@ -113,18 +116,24 @@ public final class HandOver {
     public HandOvers view() {
         OpenHandOver granted = grants.undecided();
         List<HandOvers.Import> importing = imports.view();
-        if (!isOpen() && importing.isEmpty()) {
+        SlotSet unsettled = unsettled();
+        if (unsettled.isEmpty() && importing.isEmpty()) {
             return HandOvers.NONE;
         }
         List<HandOvers.Grant> given = granted == null
                 ? List.of()
                 : List.of(new HandOvers.Grant(granted.job(), granted.slots(), granted.other(), granted.epoch()));
-        return new HandOvers(given, importing, frozen(), grants.slots());
+        return new HandOvers(given, importing, frozen(), grants.slots().plus(unsettled.minus(state.myself.slots())));
+    }
+
+    /** The slots of this primary's hand-overs that may still go to either side. */
+    private SlotSet unsettled() {
+        SlotSet open = claims.open() == null ? grants.slots() : grants.slots().plus(claims.open().slots());
+        return open.plus(recovery.slots()).plus(lost.slots());
     }
 
     private SlotSet frozen() {
-        SlotSet open = claims.open() == null ? grants.slots() : grants.slots().plus(claims.open().slots());
-        return open.plus(recovery.slots()).and(state.myself.slots());
+        return unsettled().and(state.myself.slots());
     }
 
     /** Whether a hand-over of this node's slots is open, so that no other one may begin. */
@@ -226,6 +235,9 @@ public final class HandOver {
             if (claims.step()) {
                 claimNext();
             }
+            SlotSet ended = lost.takeEnded();
+            bind();
+            state.dropKeys(ended);
             followSuccessor();
         }
         bind();
@@ -241,7 +253,7 @@ public final class HandOver {
      * A primary that has given its last slot away remains a primary until the hand-over is over. Then it follows the new owner.
      */
     private void followSuccessor() {
-        Node successor = isOpen() || imports.expectsSlots() ? null : state.handOver.emptiedBy;
+        Node successor = !state.handOver.kept.isEmpty() || imports.expectsSlots() ? null : state.handOver.emptiedBy;
         if (successor != null) {
             state.handOver.emptiedBy = null;
             if (state.myself.slotCount() == 0 && successor.isPrimary() && state.node(successor.id) == successor) {
@@ -256,6 +268,7 @@ public final class HandOver {
         higher.forget();
         claims.clear();
         recovery.clear();
+        lost.clear();
         state.handOver.emptiedBy = null;
         state.handOver.untold = SlotSet.EMPTY;
         state.handOver.toldReplicas = false;
@@ -271,6 +284,6 @@ public final class HandOver {
         state.handOver.rival = claim == null ? null : claim.rival();
         // A replica also keeps the keys of slots that its primary has granted, because it may be elected and continue the
         // grant.
-        state.handOver.kept = state.myself.isReplica() ? known.grantedByMyShard() : grants.slots();
+        state.handOver.kept = state.myself.isReplica() ? known.grantedByMyShard() : unsettled();
     }
 }

@@ -94,7 +94,11 @@ final class OpenClaim {
 
     /** The form in which the claim is stored; null once a majority has confirmed it. */
     @Nullable OpenHandOver stored() {
-        return stage == Stage.ENDING ? null : new OpenHandOver(OpenHandOver.Stage.CLAIM, job, slots, rival.id, state.myself.configEpoch);
+        return stage == Stage.ENDING ? null : record();
+    }
+
+    OpenHandOver record() {
+        return new OpenHandOver(OpenHandOver.Stage.CLAIM, job, slots, rival.id, state.myself.configEpoch);
     }
 
     void answered(Node node, BusHeader pong) {

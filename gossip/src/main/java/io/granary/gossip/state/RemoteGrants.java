@@ -80,6 +80,12 @@ public final class RemoteGrants {
         }
     }
 
+    /** Whether the source, or its successor, may not have decided the grant of a job. */
+    public boolean isOpen(String job) {
+        SlotGrant grant = byJob.get(job);
+        return grant != null && state.node(grant.holder()) != null;
+    }
+
     /** Returns the grants that a candidate has to know. Those of its own shard come first, and it needs the others as a voter. */
     public List<SlotGrant> toldTo(Node candidate) {
         String shard = candidate.shard();

@@ -87,8 +87,8 @@ final class FinalDecisionTest extends GrantedSlots {
         hood.pass(800);
         fourth.start();
         hood.pass(3000);
-        assertEquals(List.of(15), target.dropped);
-        assertEquals(HandOvers.NONE, target.view.handOvers());
+        assertEquals(List.of(), target.dropped);
+        assertEquals(SlotSet.EMPTY, target.view.handOvers().frozen());
         assertTrue(target.view.isMine(10));
     }
 
@@ -103,6 +103,40 @@ final class FinalDecisionTest extends GrantedSlots {
         hood.pass(2000);
         assertEquals(sourcesReplica.id(), source.view.myself().primary());
         assertThat(target.answer.error()).startsWith(HandOvers.NO_CLAIM);
+    }
+
+    /** The target's replica may still be elected with the slots, and would have got the deletions. */
+    @Test
+    void aTargetThatLosesItsClaimKeepsTheKeysUntilTheSourcesSuccessorIsSure() {
+        hood.separate(sourcesReplica, target);
+        winWithAFullDisk(sourcesReplica);
+        assertNull(claim(target, source));
+        hood.isolate(sourcesReplica, source, target);
+        hood.join(sourcesReplica, target);
+        sourcesReplica.diskFull = false;
+        hood.pass(3000);
+        assertThat(target.answer.error()).startsWith(HandOvers.NO_CLAIM);
+        target.stop();
+        target.start();
+        assertEquals(SLOTS, target.view.handOvers().kept());
+        assertEquals(List.of(), target.dropped);
+
+        hood.heal();
+        hood.pass(5000);
+        isEverywhere(sourcesReplica);
+        assertThat(target.dropped).contains(15);
+        assertEquals(SlotSet.EMPTY, target.view.handOvers().kept());
+    }
+
+    @Test
+    void theSourceGrantsNothingToATargetThatMayHaveBeenReplaced() {
+        settleGrants(source, target);
+        String next = "cd".repeat(20);
+        long nextEpoch = Long.parseLong(target.ask(new OperatorRequest.PrepareClaim(next, SlotSet.of(20), source.id())));
+        hood.isolate(target);
+        awaitElection(targetsReplica, 0);
+        assertEquals("ERR the target may have been replaced",
+                source.ask(new OperatorRequest.GrantSlots(next, SlotSet.of(20), target.id(), nextEpoch)));
     }
 
     @Test

@@ -173,6 +173,7 @@ final class HandOverRecoveryTest extends GrantedSlots {
         source.start();
         fourth.start();
         hood.pass(3000);
+        assertEquals("OK", source.ask(new OperatorRequest.EndGrant(JOB)));
         assertEquals(List.of(15), target.dropped);
         assertEquals(HandOvers.NONE, target.view.handOvers());
         assertTrue(target.view.isMine(10));

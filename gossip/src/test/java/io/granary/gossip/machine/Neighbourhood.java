@@ -211,6 +211,10 @@ public final class Neighbourhood {
         }
     }
 
+    public void join(Machine one, Machine other) {
+        separated.remove(Set.of(one, other));
+    }
+
     public void heal() {
         island.clear();
         separated.clear();

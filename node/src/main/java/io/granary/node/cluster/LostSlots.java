@@ -167,9 +167,9 @@ public final class LostSlots implements AutoCloseable {
         worker.close();
     }
 
-    /** Deletes the keys of the slots, unless this node becomes a replica meanwhile. Not for an event loop. */
+    /** Deletes the keys of the slots, unless this node becomes a replica meanwhile, or a hand-over may still need them. Not for an event loop. */
     public void dropNow(int[] slots) {
-        drop(slots, _ -> !changes.ofPrimary(), () -> { });
+        drop(slots, slot -> !changes.ofPrimary() && !view.get().handOvers().kept().contains(slot), () -> { });
     }
 
     /**
