@@ -194,13 +194,19 @@ public final class UnresolvedElections {
     /** Whether this primary, or another one with slots in the same shard, may have a successor of which this node has not heard. */
     public boolean isOpenOver(Node primary) {
         return state.contested().stream().anyMatch(node ->
-                (node == primary && node.isPrimary() || node.isVoter() && node.shard().equals(primary.shard())) && !isSucceeded(node));
+                (node == primary && node.isPrimary() || node.isVoter() && node.shard().equals(primary.shard()))
+                        // a replaced primary stays contested for as long as it is down, but the result is known earlier
+                        && !hasSuccessor(node, node.contestedEpoch));
     }
 
-    /** A replaced primary stays contested for as long as it is down. The result of its election is known earlier. */
-    private boolean isSucceeded(Node contested) {
-        return state.nodes().stream().anyMatch(node ->
-                node != contested && node.isVoter() && node.configEpoch >= contested.contestedEpoch && node.shard().equals(contested.shard()));
+    /** Whether another node leads the shard of a node, in this epoch or a later one. */
+    private boolean hasSuccessor(Node former, long epoch) {
+        for (Node node : state.nodes()) {
+            if (node.configEpoch >= epoch && node != former && node.isVoter() && node.shard().equals(former.shard())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void ask(Node node) {
@@ -211,7 +217,8 @@ public final class UnresolvedElections {
 
     /**
      * Counts the valid votes. The map contains the config epoch that each voter had when it voted. A vote is invalid if the
-     * voter no longer has slots, or if one of the voters has told that it is contested.
+     * voter no longer has slots, or if one of the voters has told that it is contested or replaced. A replaced primary may still
+     * seem to own the slots of its last hand-over.
      */
     int countVotes(Map<Node, Long> voters) {
         return countVotes(voters, 0);
@@ -226,7 +233,9 @@ public final class UnresolvedElections {
         for (Map.Entry<Node, Long> vote : voters.entrySet()) {
             Node voter = vote.getKey();
             boolean barred = bars(voter, vote.getValue()) && !agrees(voter, state.myself, epoch);
-            count += voter.isVoter() && !barred ? 1 : 0;
+            // the search is too slow for each input of a large cluster, and matters only for a majority
+            boolean replaced = voters.size() >= state.quorum() && voter.newest != null && hasSuccessor(voter, voter.configEpoch + 1);
+            count += voter.isVoter() && !barred && !replaced ? 1 : 0;
         }
         return count;
     }

@@ -113,6 +113,25 @@ final class OwnElectionTest {
     }
 
     @Test
+    void theVoteOfAReplacedPrimaryDoesNotCountAlthoughItSeemsToOwnASlot() {
+        Peer successor = new Peer(subject, 'e');
+        successor.primary = second.id;
+        successor.ping();
+        successor.primary = null;
+        successor.slots = second.slots.minus(SlotSet.of(5001));
+        successor.configEpoch = 10;
+        successor.ping();
+        primaryFails();
+        sibling.pong();
+
+        second.stamp = new BusHeader.Stamp(1, 1);
+        List.of(second, third, successor).forEach(voter -> vote(voter, 11));
+        assertFalse(leads());
+        vote(primary, 11);
+        assertTrue(leads());
+    }
+
+    @Test
     void aSiblingThatIsSilentIsWaitedForOnlyBriefly() {
         primaryFails();
         subject.pass(100);
