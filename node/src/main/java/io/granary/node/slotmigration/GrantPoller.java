@@ -66,6 +66,11 @@ final class GrantPoller {
                 settled(job, claimed);
                 return;
             }
+            // An operator has declared that the target is gone for good.
+            if (steps.leader(job.plan().target()) == null && revoked(job.name())) {
+                end(job, JobState.FAILED, "The target is not known any more");
+                return;
+            }
             try {
                 commit(job.plan(), epoch, first);
                 claimed = true;

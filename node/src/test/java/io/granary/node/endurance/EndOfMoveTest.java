@@ -16,40 +16,70 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.util.ReferenceCountUtil;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 
-/** The target of a move has answered that it owns the slot. The source has not heard that on the bus, and cannot save its nodes file. */
-class UnsavedEndOfMoveTest {
+/** The source of a move has granted a slot, and the target has begun to claim it. From then on, the source hears nothing on the bus. */
+class EndOfMoveTest {
 
     private static final int BUS_OFFSET = 10_000;
     private static final int LINE_MS = 10_000;
 
     private final Map<Integer, TrialDisk> disks = new TreeMap<>();
+    private EmbeddedCluster cluster;
+    private EmbeddedNode source;
+    private EmbeddedNode target;
     /** The port of the node that gets no message of the bus; 0 if all nodes do. */
     private volatile int deaf;
 
-    @Simulated
-    void theSourceReportsSuccess() {
+    @BeforeEach
+    void moveUntilTheClaim() {
         Surroundings machine = Surroundings.MACHINE;
-        ClusterPlan plan = ClusterPlan.of(3, 0, "--logfile", "log").in(port -> new Surroundings(
-                machine.clock(), disks.computeIfAbsent(port, _ -> new TrialDisk()), networkOf(port), machine.isPublic(), null));
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(plan)) {
-            EmbeddedNode source = cluster.node(0);
-            EmbeddedNode target = cluster.node(1);
-            assertThat(TrialCluster.ask(source.port(), "SET", "{b}", "1")).isEqualTo("OK");
-            int begun = Simulation.lines().size();
-            assertThat(TrialCluster.ask(source.port(), "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.id().hex()))
-                    .isEqualTo("OK");
-            awaitLine(begun, "Claiming slots");
-            deaf = source.port();
-            disks.get(source.port()).full(true);
+        cluster = EmbeddedCluster.start(ClusterPlan.of(3, 0, "--logfile", "log").in(port -> new Surroundings(
+                machine.clock(), disks.computeIfAbsent(port, _ -> new TrialDisk()), networkOf(port), machine.isPublic(), null)));
+        source = cluster.node(0);
+        target = cluster.node(1);
+        assertThat(TrialCluster.ask(source.port(), "SET", "{b}", "1")).isEqualTo("OK");
+        int begun = Simulation.lines().size();
+        assertThat(TrialCluster.ask(source.port(), "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.id().hex()))
+                .isEqualTo("OK");
+        awaitLine(begun, "Claiming slots");
+        deaf = source.port();
+    }
 
-            try (Wire operator = Wire.to(source.port())) {
-                await().untilAsserted(() -> assertThat(operator.ask("CLUSTER", "GETSLOTMIGRATIONS")).contains("\"success\""));
-            }
-            assertThat(source.view().isMine(3300)).as("the source has not heard the claim").isTrue();
-            assertThat(TrialCluster.ask(target.port(), "GET", "{b}")).isEqualTo("1");
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    @Simulated
+    void theSourceReportsSuccessAlthoughItCannotSaveTheEnd() {
+        disks.get(source.port()).full(true);
+        awaitState("success");
+        assertThat(source.view().isMine(3300)).as("the source has not heard the claim").isTrue();
+        assertThat(TrialCluster.ask(target.port(), "GET", "{b}")).isEqualTo("1");
+    }
+
+    @Simulated
+    void theSourceTakesTheSlotBackWhenTheTargetIsForgotten() {
+        String id = target.id().hex();
+        disks.get(target.port()).full(true);
+        target.stop();
+        deaf = 0;
+        for (EmbeddedNode node : List.of(source, cluster.node(2))) {
+            assertThat(TrialCluster.ask(node.port(), "CONFIG", "SET", "cluster-require-full-coverage", "no")).isEqualTo("OK");
+            assertThat(TrialCluster.ask(node.port(), "CLUSTER", "FORGET", id)).isEqualTo("OK");
+        }
+        awaitState("failed");
+        assertThat(TrialCluster.ask(source.port(), "INCR", "{b}")).isEqualTo("2");
+    }
+
+    private void awaitState(String state) {
+        try (Wire operator = Wire.to(source.port())) {
+            await().untilAsserted(() -> assertThat(operator.ask("CLUSTER", "GETSLOTMIGRATIONS")).contains('"' + state + '"'));
         }
     }
 
