@@ -71,6 +71,11 @@ public final class Grants {
         return List.copyOf(inherited);
     }
 
+    /** All slots of a grant change their owner together. If a successor has only some, they have come back, and the grant is over. */
+    boolean haveComeBack(SlotSet granted) {
+        return state.myself.slots().intersects(granted) && !state.myself.slots().containsAll(granted);
+    }
+
     /** The slots of all grants. */
     SlotSet slots() {
         SlotSet slots = open == null ? SlotSet.EMPTY : open.slots();
@@ -285,6 +290,7 @@ public final class Grants {
     /** Forgets the grant. {@code away} says that another node owns the slots, so their keys are deleted here. */
     void close(boolean away) {
         OpenHandOver closed = open;
+        inherited.removeIf(grant -> haveComeBack(grant.slots()));
         open = inherited.poll();
         state.handOver.kept = slots();
         if (away && closed != null) {

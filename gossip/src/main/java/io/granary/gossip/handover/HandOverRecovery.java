@@ -82,8 +82,7 @@ final class HandOverRecovery {
             }
         }
         for (SlotGrant grant : known.inherit()) {
-            // All slots of a grant change their owner together. If this node has won only some, they have come back, and the grant is over.
-            if (mine.containsAll(grant.slots()) || !mine.intersects(grant.slots())) {
+            if (!grants.haveComeBack(grant.slots())) {
                 state.notice("My predecessor may have granted slots " + grant.slots() + " to " + grant.target());
                 grants.restore(new OpenHandOver(Stage.GRANT, grant.job(), grant.slots(), grant.target(), grant.epoch()));
             }

@@ -101,7 +101,7 @@ final class Imports {
 
     private @Nullable String refusal(OperatorRequest.PrepareClaim step, Node source) {
         if (state.handOver.kept.intersects(step.slots())) {
-            // This node has granted these slots, and does not know yet whether it may delete their keys.
+            // An earlier hand-over of these slots is open, and may still need their keys.
             return Claims.UNDECIDED;
         }
         Import known = imports.get(step.job());

@@ -241,6 +241,17 @@ final class HandOverRecoveryTest extends GrantedSlots {
         assertTrue(sourcesReplica.dropped.contains(35));
     }
 
+    @Test
+    void aWaitingGrantIsOverIfOnlySomeOfItsSlotsAreHere() {
+        settleGrants(source, target);
+        Move open = grant("cd", SlotSet.of(20), source, third);
+        restartWith(source, new OpenHandOver(Stage.GRANT, open.job(), open.slots(), third.id(), open.epoch()),
+                new OpenHandOver(Stage.GRANT, JOB, SlotSet.range(19, 21), target.id(), epoch));
+        hood.pass(3000);
+        settleGrants(source, third);
+        assertEquals(HandOvers.NONE, source.view.handOvers());
+    }
+
     /** A successor of the source may inherit a grant that is long over. Both sides then wait for each other's answer. */
     @Test
     void aGrantThatIsOverDoesNotHoldUpTheAnswerToALaterOne() {
