@@ -85,6 +85,13 @@ record Copies(
         return () -> appendOnlyFile.hasNothingOlder(offset) && (saves.hasNothingOlder(cuts) || appendOnlyFile.enabled() && !saves.hasPoints());
     }
 
+    /** Slots have moved to this shard. An append-only file has their keys already. */
+    void saveArrivedSlots() {
+        if (!appendOnlyFile.enabled()) {
+            persistence.saves().slotsArrived();
+        }
+    }
+
     /** WAIT makes no sense on a replica. */
     private void endWaits() {
         if (replication.isReplica()) {

@@ -21,7 +21,7 @@ record Moves(Transfers transfers, SlotMigrations migrations) {
                 peers.cluster(), storage.keyspace(), storage.propagation(), copies.persistence().snapshots(),
                 copies.replicas(), node::gate, copies.appendOnlyFile()::makeDurable, base.condition(), storage.pauseBarrier(),
                 peers.changes(), storage.memoryGuard(), peers.nodes(), peers.connector(), node::allocator, base.names(), base.faults(),
-                base.clock(), base.log(), configuration));
+                base.clock(), base.log(), configuration), copies::saveArrivedSlots);
         peers.cluster().onItsWay(migrations::moves);
         copies.replication().dataset().onReplaced(migrations::dataReplaced);
         return new Moves(transfers, migrations);

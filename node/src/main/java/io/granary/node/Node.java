@@ -299,7 +299,7 @@ public final class Node implements Server {
         if (base.clustered()) {
             moves.migrations().start();
         }
-        cluster.claimSlotsOfKeys();
+        cluster.claimSlotsOfKeys(copies.persistence().loading()::keepFile);
         peers.agreement().catchUp();
         features.forEach(NodeFeature::afterLoad);
         condition.loading(false);

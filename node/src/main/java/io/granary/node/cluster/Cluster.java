@@ -219,10 +219,15 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         driver.sendLimit(sendLimit.value());
     }
 
-    /** Assigns the slots of the loaded keys to this node if they have no other owner. */
-    public void claimSlotsOfKeys() {
+    /**
+     * Assigns the slots of the loaded keys to this node if they have no other owner, and deletes the keys of slots that it has given away.
+     *
+     * @param beforeDeletion gets the slots whose loaded keys may be deleted
+     */
+    public void claimSlotsOfKeys(Consumer<SlotSet> beforeDeletion) {
         if (loadedSlots != null && lostSlots != null) {
             loadedSlots.claim();
+            beforeDeletion.accept(loadedSlots.givenAway());
             lostSlots.resume();
         }
     }

@@ -453,11 +453,7 @@ public final class GossipDriver {
             case Output.Publish(ClusterView view) -> shown.publish(view, replication);
             case Output.Restarted(NodeId node) -> onRestart.accept(node);
             case Output.DropKeys(int[] slots) -> shown.drop(slots);
-            case Output.Promote(long epoch) -> {
-                shown.promote(epoch, replication);
-                // this node may have restarted since its primary has lost these slots
-                shown.drop(unfinished.movedAndNotImported().toArray());
-            }
+            case Output.Promote(long epoch) -> shown.promote(epoch, replication);
             case Output.Reelected(long epoch) -> replication.reelected(epoch);
             case Output.Follow(NodeId primary, String host, int port) -> replication.follow(primary, host, port);
             case Output.PauseWrites(long forMs) -> replication.pauseWrites(forMs, this::paused);

@@ -7,6 +7,7 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.log.NodeLog;
 import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,6 +62,13 @@ final class LoadedSlots {
         }
         answers.stream().map(CompletableFuture::join).filter(answer -> answer.error() != null)
                 .forEach(answer -> log.warning("Slots of keys that were loaded stay as they are: " + answer.error()));
+    }
+
+    /** The slots with keys that this primary has lost, or has granted to another node. */
+    SlotSet givenAway() {
+        ClusterView view = cluster.view();
+        return view.myself().is(NodeFlag.REPLICA) ? SlotSet.EMPTY : SlotSet.ALL.filter(slot -> keyspace.sizeOfSlot(slot) > 0
+                && (view.handOvers().kept().contains(slot) || lost.test(slot) && !view.isMine(slot)));
     }
 
     /** Whether the keys belong to a slot migration. The end of the migration decides about them. */

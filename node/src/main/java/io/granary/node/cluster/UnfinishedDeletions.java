@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  * before the last deletion is on disk, the next one goes on. Without the file, it would take the keys for data that no other node has, and
  * mark the slot as importing. So a slot enters this file before the nodes file says that the slot is lost.
  *
- * <p>A slot that has <em>moved</em> as a whole to another shard stays in the file for longer, also on a replica: until the data files have
- * the deletions ({@link SavedDeletions}), or until the slot comes back. A slot that moves key by key is never noted in this way, because
- * the keys that remain here may be the only copy.
+ * <p>A slot that has <em>moved</em> as a whole to another shard stays in the file for longer: until the data files have the deletions
+ * ({@link SavedDeletions}), or until the slot comes back. A slot that moves key by key is never noted in this way, because the keys that
+ * remain here may be the only copy. A replica has no moved slots: it does not always learn that its primary has opened a slot, so it cannot
+ * tell old keys from keys that have come back.
  *
  * <p>The file has two bitmaps: the slots whose keys are being deleted, and the slots that have moved. Release 0.2 wrote only the first.
  */
@@ -81,7 +82,7 @@ final class UnfinishedDeletions {
         return moves;
     }
 
-    /** As {@link #moved}, without the slots that are on their way back. A node that begins to lead deletes their keys. */
+    /** As {@link #moved}, without the slots that are on their way back. Their keys are deleted after the start. */
     synchronized SlotSet movedAndNotImported() {
         SlotSet away = moved;
         for (HandOvers.Import each : (view == null ? HandOvers.NONE : view.handOvers()).imports()) {
@@ -107,20 +108,15 @@ final class UnfinishedDeletions {
         changed = true;
     }
 
-    /**
-     * Follows the owners of the slots, before the nodes file has them. A replica learns here what its primary has lost. A primary waits for
-     * {@link #expect}, so that the claim of a move's target does not wait for this file. Does no I/O.
-     */
+    /** Forgets the moved slots that may get keys again, before the nodes file shows the reason. Does no I/O. */
     synchronized void published(ClusterView next) {
         ClusterView before = view;
         view = next;
-        if (before != null && next.ownersAs(before) && next.importing().isEmpty()
+        if (before != null && next.ownersAs(before) && next.importing().isEmpty() && next.myself().isPrimary()
                 && next.myself().shard().equals(before.myself().shard())) {
             return;
         }
-        SlotSet lostByPrimary = before == null || next.myself().isPrimary() ? SlotSet.EMPTY
-                : next.lostSince(before).filter(slot -> before.isOfMyShard(slot) && before.migratingTo(slot) == null);
-        SlotSet away = moved.plus(lostByPrimary).filter(slot -> isElsewhere(next, slot));
+        SlotSet away = moved.filter(slot -> isElsewhere(next, slot));
         if (!away.equals(moved)) {
             moved = away;
             moves++;
@@ -130,7 +126,8 @@ final class UnfinishedDeletions {
 
     private static boolean isElsewhere(ClusterView view, int slot) {
         NodeView owner = view.owner(slot);
-        return owner != null && !view.isOfMyShard(slot) && !owner.shard().equals(view.myself().shard()) && view.importingFrom(slot) == null;
+        return view.myself().isPrimary() && owner != null && !owner.shard().equals(view.myself().shard())
+                && view.importingFrom(slot) == null;
     }
 
     /** The data files have no keys of these slots any more, unless {@link #moves} has grown since the check. Does no I/O. */

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The slots that this node is importing but does not own yet. Clients do not see their keys. The slots are empty before the
@@ -34,12 +35,18 @@ final class ImportedSlots {
     private final Map<String, SlotSet> ofPrimary = new ConcurrentHashMap<>();
     /** The jobs of which the replicas know. */
     private final Set<String> told = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean arrived = new AtomicBoolean();
 
     ImportedSlots(MigrationServices services, HandOverSteps steps) {
         this.services = services;
         this.steps = steps;
         keyspace = services.keyspace();
         propagation = services.propagation();
+    }
+
+    /** Whether slots may have arrived in this shard since the last call. A replica does not know whether an import has succeeded. */
+    boolean takeArrival() {
+        return arrived.getAndSet(false);
     }
 
     // ---- on the target
@@ -77,6 +84,7 @@ final class ImportedSlots {
 
     /** Shows the keys of the slots: this node owns the slots now. */
     void keep(MigrationJob.Plan plan) {
+        arrived.set(true);
         keyspace.hidden().remove(plan.slots());
         announceEnd(plan.name());
     }
@@ -159,6 +167,7 @@ final class ImportedSlots {
     void untrack(String job) {
         SlotSet slots = ofPrimary.remove(job);
         if (slots != null) {
+            arrived.set(true);
             keyspace.hidden().remove(slots);
         }
     }

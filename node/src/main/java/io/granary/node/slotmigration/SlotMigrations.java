@@ -34,8 +34,11 @@ public final class SlotMigrations implements AutoCloseable {
     private static final long ANNOUNCE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long CLEANING_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
     private static final long POLL_MS = 5;
+    /** The time without a migration after which arrived slots are saved. A save would delay the next move of a rebalance. */
+    private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final MigrationServices services;
+    private final Runnable save;
     private final HandOverSteps steps;
     private final MigrationSettings settings;
     private final JobLog jobs;
@@ -52,10 +55,15 @@ public final class SlotMigrations implements AutoCloseable {
     /** Grants of former exports that {@link #resume} is settling, by the name of the job. */
     private final Set<String> resumed = ConcurrentHashMap.newKeySet();
     private long announcedNanos;
+    /** Whether slots have arrived since the last call of {@link #save}. */
+    private boolean unsaved;
+    private long busyNanos;
     private volatile boolean closed;
 
-    public SlotMigrations(MigrationServices services) {
+    /** @param save called when slots have arrived in this shard and the migrations have ended; must return quickly */
+    public SlotMigrations(MigrationServices services, Runnable save) {
         this.services = services;
+        this.save = save;
         steps = new HandOverSteps(services.cluster());
         settings = new MigrationSettings(services.configuration());
         jobs = new JobLog(settings.logLength());
@@ -342,6 +350,18 @@ public final class SlotMigrations implements AutoCloseable {
         boolean leads = steps.view().myself().isPrimary() && steps.view().ok() && !services.condition().replica();
         if (leads && imported.hasLeftovers()) {
             workers.run(imported::removeLeftovers);
+        }
+        saveWhenQuiet();
+    }
+
+    private void saveWhenQuiet() {
+        boolean arrived = imported.takeArrival();
+        unsaved |= arrived;
+        if (arrived || isUrgent()) {
+            busyNanos = services.clock().nanos();
+        } else if (unsaved && services.clock().nanos() - busyNanos > QUIET_NANOS) {
+            unsaved = false;
+            save.run();
         }
     }
 

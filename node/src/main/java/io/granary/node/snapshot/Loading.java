@@ -9,6 +9,7 @@ import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
 import io.granary.persistence.rdb.ModuleNote;
 import io.granary.persistence.rdb.RdbException;
+import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.file.NoSuchFileException;
@@ -156,6 +157,35 @@ public final class Loading implements ObsoleteFiles.Files {
         } catch (IOException failure) {
             throw new StartFailure(
                     "Fatal error: can't open the RDB file " + file + " for reading: " + DiskReason.of(failure), FATAL);
+        }
+    }
+
+    /**
+     * Keeps the file that was loaded at the start under a second name, in place of an earlier such file. Call this before the first save.
+     *
+     * @param lost the slots whose loaded keys this node is about to delete. Their new owner may have lost them before it has saved
+     */
+    public void keepFile(SlotSet lost) {
+        if (atStart == null || lost.isEmpty()) {
+            return;
+        }
+        Path file = file().toAbsolutePath();
+        Path kept = file.resolveSibling(file.getFileName() + ".moved");
+        Path temporary = file.resolveSibling(kept.getFileName() + ".tmp");
+        String ranges = lost.toString().replace(' ', ',');
+        String found = "The RDB file has keys of slots that this node has given away: " + ranges + ". ";
+        try {
+            disk.delete(temporary);
+            disk.link(file, temporary);
+            disk.move(temporary, kept);
+            // a rename does nothing if both names refer to the same file
+            disk.delete(temporary);
+            disk.syncDirectory(Objects.requireNonNull(file.getParent()));
+            log.warning(found + "It is kept as " + kept + ". If the new owner lacks these keys, run: granary restore HOST:PORT " + kept
+                    + " --ranges " + ranges);
+        } catch (IOException | UnsupportedOperationException failure) {
+            log.warning(found + "It cannot be kept as " + kept + ": " + failure
+                    + ". If the new owner lacks these keys, copy the file before the next save");
         }
     }
 

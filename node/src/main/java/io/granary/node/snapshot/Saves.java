@@ -65,6 +65,8 @@ public final class Saves {
     private final AtomicLong cuts = new AtomicLong();
     /** The value of {@link #cuts} when the last save has succeeded. */
     private volatile long cutsSaved;
+    /** The value of {@link #cuts} at the last {@link #slotsArrived}, or -1. */
+    private volatile long cutsAtArrival = -1;
 
     /**
      * @param changes the number of changes since the start
@@ -248,6 +250,11 @@ public final class Saves {
         }
     }
 
+    /** Slots have moved here, and their former owner has deleted their keys. With save points, a save is due until one has them. */
+    public void slotsArrived() {
+        cutsAtArrival = cuts.get();
+    }
+
     /** Starts a save as soon as no other snapshot is running. From any thread, whatever locks it holds. */
     public void schedule() {
         scheduled = true;
@@ -297,6 +304,9 @@ public final class Saves {
         if (reached != null) {
             log.notice(reached.changes() + " changes in " + reached.seconds() + " seconds. Saving...");
             begin();
+        } else if (isDueForSlots(clock.unixMs())) {
+            log.notice("Slots have moved to this shard. Saving...");
+            begin();
         }
     }
 
@@ -306,13 +316,22 @@ public final class Saves {
 
     /** Whether a save is due, or will be without further changes in so many milliseconds. */
     public boolean isDueWithin(long ms) {
-        return scheduled || reached(clock.unixMs() + ms) != null;
+        long thenMs = clock.unixMs() + ms;
+        return scheduled || reached(thenMs) != null || isDueForSlots(thenMs);
+    }
+
+    private boolean isDueForSlots(long nowMs) {
+        return cutsSaved <= cutsAtArrival && hasPoints() && !waitsAfterFailure(nowMs);
+    }
+
+    private boolean waitsAfterFailure(long nowMs) {
+        return state().failing() && nowMs - lastTryMs <= RETRY_MS;
     }
 
     /** The save point that is reached at a time, or null. Always null for a while after a failed save. */
     private @Nullable SavePoint reached(long nowMs) {
         SaveState now = state();
-        if (now.failing() && nowMs - lastTryMs <= RETRY_MS) {
+        if (waitsAfterFailure(nowMs)) {
             return null;
         }
         long unsaved = unsavedChanges();

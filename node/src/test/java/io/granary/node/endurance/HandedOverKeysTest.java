@@ -12,6 +12,7 @@ import io.granary.node.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -24,6 +25,8 @@ class HandedOverKeysTest {
     private static final String SLOT = "3300";
     /** Longer than a node takes to notice that its files have the deletions. */
     private static final int SETTLE_MS = 3000;
+    /** Longer than a node waits before it saves slots that have arrived. */
+    private static final int SAVE_MS = 10_000;
 
     private final SimulatedMachines machines = new SimulatedMachines();
     private final Map<Integer, TrialDisk> disks = new TreeMap<>();
@@ -59,22 +62,73 @@ class HandedOverKeysTest {
         assertThatKeysAreGone(source);
     }
 
+    /** The target has not saved, so the snapshot of the source is the only copy. */
     @Simulated
-    void aReplicaThatRestartsWithoutTheDeletionsAndTakesOverDeletesTheKeys() throws IOException {
-        start(1);
+    void aSourceKeepsTheSnapshotWhoseKeysItDeletes() throws IOException {
+        start(0);
+        assertThat(ask(source, "SAVE")).isEqualTo("OK");
+        byte[] snapshot = Files.readAllBytes(file(source, "dump.rdb"));
+        move(source, target);
+        restart(target);
+        restart(source);
+        assertThatKeysAreGone(source);
+        assertThat(ask(source, "SAVE")).isEqualTo("OK");
+        restart(source);
+
+        assertThat(file(source, "dump.rdb.moved")).hasBinaryContent(snapshot);
+        assertThat(Files.readString(file(source, "log"))).containsOnlyOnce("dump.rdb.moved --ranges 3300");
+    }
+
+    @Simulated
+    void theShardOfTheTargetSavesOnceAfterSeveralMoves() throws IOException {
+        start(1, "--save", "3600 1");
+        EmbeddedNode replica = node(16000, 1);
+        // a replica also saves after its full sync
+        await().until(() -> Files.exists(file(replica, "dump.rdb")));
+        assertThat(ask(replica, "CONFIG", "RESETSTAT")).isEqualTo("OK");
+        move(source, target);
+        move(target, source);
+        move(source, target);
+        Pause.ms(SAVE_MS);
+        for (EmbeddedNode node : List.of(replica, target)) {
+            assertThat(ask(node, "INFO", "persistence")).containsPattern("rdb_saves:1\\b");
+        }
+        machines.kill(replica, disks.get(replica.port()), true);
+        restart(target);
+        assertThat(ask(target, "DBSIZE")).isEqualTo("1");
+    }
+
+    @Simulated
+    void aTargetWithoutSavePointsDoesNotSave() {
+        start(0, "--save", "");
+        move(source, target);
+        Pause.ms(SAVE_MS);
+        assertThat(file(target, "dump.rdb")).doesNotExist();
+    }
+
+    /** The replica is down while the slot is opened, and gets a full sync. */
+    @Simulated
+    void aPromotedReplicaKeepsKeysThatHaveComeBackOneByOne() throws IOException {
+        start(1, "--enable-debug-command", "yes");
         EmbeddedNode replica = node(3300, 1);
         await().until(() -> ask(replica, "DBSIZE").equals("2"));
         assertThat(ask(replica, "SAVE")).isEqualTo("OK");
         move(source, target);
         Pause.ms(SETTLE_MS);
-        machines.kill(source, disks.get(source.port()), true);
-        restart(replica);
-        assertThat(ask(replica, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
-        await().until(() -> replica.view().myself().isPrimary());
-        assertThatKeysAreGone(replica);
+        machines.kill(replica, disks.get(replica.port()), true);
+        assertThat(ask(source, "CLUSTER", "SETSLOT", SLOT, "IMPORTING", target.id().hex())).isEqualTo("OK");
+        assertThat(ask(target, "CLUSTER", "SETSLOT", SLOT, "MIGRATING", source.id().hex())).isEqualTo("OK");
+        assertThat(ask(target, "MIGRATE", "127.0.0.1", Integer.toString(source.port()), "{b}moved", "0", "5000")).isEqualTo("OK");
+        assertThat(ask(source, "DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
+        disks.get(replica.port()).turnOn();
+        machines.start(replica);
+        await().until(() -> ask(replica, "INFO", "replication").contains("master_link_status:up"));
 
-        restart(replica);
-        assertThat(replica.view().importing()).isEmpty();
+        machines.kill(source, disks.get(source.port()), true);
+        assertThat(ask(replica, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+        Pause.ms(SETTLE_MS);
+        assertThat(replica.view().myself().isPrimary()).isTrue();
+        assertThat(ask(replica, "CLUSTER", "COUNTKEYSINSLOT", SLOT)).isEqualTo("1");
     }
 
     @Simulated
@@ -92,7 +146,7 @@ class HandedOverKeysTest {
     @Simulated
     void aSnapshotThatIsCopiedInAfterALaterSaveKeepsItsKeys() throws IOException {
         start(0);
-        Path snapshot = cluster.directory().resolve(Integer.toString(source.port())).resolve("dump.rdb");
+        Path snapshot = file(source, "dump.rdb");
         assertThat(ask(source, "SAVE")).isEqualTo("OK");
         Path backup = Files.copy(snapshot, snapshot.resolveSibling("backup.rdb"));
         move(source, target);
@@ -119,6 +173,10 @@ class HandedOverKeysTest {
     private EmbeddedNode node(int slot, int rank) {
         int port = new Shards(cluster).ofSlot(slot).get(rank);
         return cluster.nodes().stream().filter(node -> node.port() == port).findFirst().orElseThrow();
+    }
+
+    private Path file(EmbeddedNode node, String name) {
+        return cluster.directory().resolve(Integer.toString(node.port())).resolve(name);
     }
 
     private static String ask(EmbeddedNode node, String... words) {

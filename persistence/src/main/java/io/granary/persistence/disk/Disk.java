@@ -77,6 +77,11 @@ public interface Disk {
     /** Renames a file and replaces {@code to}. At any moment, {@code to} is either the old file or the new one. */
     void move(Path from, Path to) throws IOException;
 
+    /** Gives a file a second name, which must not exist: a hard link. A disk that keeps no real files has to override this. */
+    default void link(Path file, Path name) throws IOException {
+        Files.createLink(name, file);
+    }
+
     /** Makes the names of all files in a directory durable. */
     void syncDirectory(Path directory) throws IOException;
 
