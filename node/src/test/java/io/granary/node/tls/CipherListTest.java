@@ -2,21 +2,18 @@ package io.granary.node.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.slots.tier.Programs;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A cipher list selects the same ciphers as in OpenSSL, as far as Java supports them. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class CipherListTest {
 
     private static final List<String> WORDS = List.of(
@@ -24,17 +21,12 @@ final class CipherListTest {
             "AESGCM", "CHACHA20", "RSA", "kRSA", "SHA", "SHA1", "SHA256", "SHA384", "MEDIUM", "RC4", "ECDHE-RSA-AES256-GCM-SHA384",
             "DHE-RSA-AES128-SHA", "nonsense");
 
-    private TestCertificates certificates;
-
-    @BeforeAll
-    void findOpenssl(@TempDir Path folder) {
-        certificates = TestCertificates.in(folder);
-    }
-
-    private void compare(String list) {
+    /** The OpenSSL of the system is no reference, because a hardened one lacks some suites. */
+    private static void compare(String list) {
+        Path openssl = Programs.installed("openssl/bin/openssl");
         String chosen;
         try {
-            chosen = certificates.openssl("ciphers", "-s", "-tls1_2", "-stdname", list);
+            chosen = TestCertificates.run(openssl.getParent(), openssl, List.of("ciphers", "-s", "-tls1_2", "-stdname", list));
         } catch (IllegalStateException _) {
             chosen = "";
         }

@@ -165,7 +165,7 @@ public final class TestCertificates {
         return run(folder, Programs.find("openssl"), List.of(arguments));
     }
 
-    private static String run(Path folder, Path program, List<String> arguments) {
+    static String run(Path folder, Path program, List<String> arguments) {
         try {
             List<String> command = new ArrayList<>(arguments);
             command.addFirst(program.toString());
