@@ -13,7 +13,8 @@ import java.util.Set;
  * Acknowledged writes survive the moves of their slots. A node that begins to serve a slot, in a greater epoch than all
  * owners before, has all acknowledged writes to it if the slot came from another shard. If the node succeeds its own
  * primary, it has those writes that all replicas had. After another node has begun to serve the slot, the old owner
- * acknowledges a write only if the new owner has it. Without persistence, a write may die with the last process that had it.
+ * acknowledges a write only if the new owner has it. Without persistence, a write may die with the last process of the owning shard that
+ * had it: a hand-over is final, also if the source still has its copy.
  */
 final class HandOverKeepsWrites implements Invariant {
 
@@ -136,10 +137,10 @@ final class HandOverKeepsWrites implements Invariant {
         }
         SimulatedNode before = last.node;
         // A primary that has restarted with a part of its data steps down for a node of its shard with more, even of another history.
-        boolean stepsDown = before.incarnation() != last.incarnation && last.shard.equals(node.view().myself().shard())
-                && before.replication().offset() < node.replication().offset();
+        boolean sameShard = last.shard.equals(node.view().myself().shard());
+        boolean stepsDown = before.incarnation() != last.incarnation && before.replication().offset() < node.replication().offset();
         for (SimulatedNode holder : simulation.nodes()) {
-            boolean inStep = holder == before ? !stepsDown : holder.replication().follows(before) || holder.replication().follows(node);
+            boolean inStep = holder.replication().follows(node) || sameShard && (holder == before ? !stepsDown : holder.replication().follows(before));
             if (holder.isAlive() && inStep && SlotWrites.of(holder, slot.number).contains(write.id)) {
                 return true;
             }
