@@ -27,6 +27,8 @@ class QuorumOnDiskTest {
     private static final int SYNC_MS = 300;
     /** The clocks of the nodes drift. */
     private static final long SYNC_MS_LEAST = SYNC_MS * 9 / 10;
+    /** The simulator may stall a thread for so long. */
+    private static final int STALL_MS_MAX = 100;
 
     private final SimulatedMachines machines = new SimulatedMachines();
     /** The disks of the incremental files. The other files have their own, so that a slow one here delays no election. */
@@ -76,7 +78,7 @@ class QuorumOnDiskTest {
         Thread others = Thread.startVirtualThread(this::writeWithoutWaiting);
         for (int i = 0; i < 5; i++) {
             // a write may just miss a sync
-            assertThat(msOfWrite()).isBetween(SYNC_MS_LEAST, 2L * SYNC_MS + 50);
+            assertThat(msOfWrite()).isBetween(SYNC_MS_LEAST, 2L * SYNC_MS + 50 + STALL_MS_MAX);
         }
         await().until(() -> !others.isAlive());
     }
