@@ -143,7 +143,8 @@ public final class HandOver {
 
     public void asked(long number, OperatorRequest.HandOverStep step) {
         String refusal = !NodeId.isValid(step.job()) ? "not the name of a job: " + step.job() : null;
-        if (refusal == null && state.out.failure() != null) {
+        // An import may end without a save: a node that finds it after a restart only removes its keys again.
+        if (refusal == null && state.out.failure() != null && !(step instanceof OperatorRequest.ForgetImport)) {
             state.out.add(new Output.Answer(number, null, state.out.saveError()));
             return;
         }

@@ -90,6 +90,16 @@ final class HandOverTest {
         assertEquals(HandOvers.NONE, target.view.handOvers());
     }
 
+    /** Otherwise the target would refuse each later move of these slots. */
+    @Test
+    void aTargetWithAFullDiskForgetsAFailedImport() {
+        prepare();
+        target.diskFull = true;
+        assertTrue(target.ask(new OperatorRequest.SaveConfig()).startsWith("ERR"));
+        target.ask(new OperatorRequest.ForgetImport(JOB));
+        assertEquals(HandOvers.NONE, target.view.handOvers());
+    }
+
     @Test
     void aGrantOutlivesTheSource() {
         long epoch = prepare();
