@@ -25,6 +25,7 @@ import io.granary.node.metrics.LatencyEvents;
 import io.granary.node.metrics.SlowLog;
 import io.granary.node.network.ClientListener;
 import io.granary.node.network.EventLoops;
+import io.granary.node.problem.Problems;
 import io.granary.node.process.Server;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
@@ -292,6 +293,7 @@ public final class Node implements Server {
         metricsPort.start();
         housekeeping.start();
         tasks.startLoading();
+        tasks.every(Problems.PERIOD_MS, "the list of problems", observability.problems()::now);
         listening.run();
         files.load(copies.replication().isReplica() || base.clustered() && cluster.view().myself().is(NodeFlag.REPLICA));
         clusterReplication.loaded();

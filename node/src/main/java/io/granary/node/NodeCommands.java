@@ -15,6 +15,7 @@ import io.granary.node.commands.HashImportCommands;
 import io.granary.node.commands.HotKeysCommands;
 import io.granary.node.commands.LatencyCommands;
 import io.granary.node.commands.MemoryCommands;
+import io.granary.node.commands.ProblemCommands;
 import io.granary.node.commands.RenamedCommands;
 import io.granary.node.commands.ServerCommands;
 import io.granary.node.commands.SlowLogCommands;
@@ -102,6 +103,7 @@ final class NodeCommands {
         families.add(new ConfigCommands(
                 configuration, () -> observability.get().reset(), this::changeSettings, base.condition()::awaitsData).table());
         families.add(new ServerCommands(client -> observability.get().info(client), base.shutdown(), clients.busyScripts()).table());
+        families.add(new ProblemCommands(() -> observability.get().problems()).table());
         families.add(new SlowLogCommands(node.slowLog()).table());
         families.add(new CommandLogCommands(node.slowLog(), node.observed()).table());
         families.add(new HotKeysCommands(node.observed(), peers::view).table());

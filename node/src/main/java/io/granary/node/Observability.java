@@ -25,6 +25,7 @@ import io.granary.node.metrics.SlotStatistics;
 import io.granary.node.metrics.Statistics;
 import io.granary.node.network.EventLoops;
 import io.granary.node.network.WaitProbe;
+import io.granary.node.problem.Problems;
 import io.granary.node.prometheus.MetricsPage;
 import io.granary.node.scripting.ScriptFigures;
 import io.granary.node.snapshot.Demand;
@@ -40,8 +41,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * What an operator can observe of a node: the counts of its event loops, INFO with a row for each section, and the same as a page
- * for Prometheus. It changes nothing of the node but where counting begins: CONFIG RESETSTAT.
+ * What an operator can observe of a node: the counts of its event loops, its problems, INFO with a row for each section, and the same
+ * as a page for Prometheus. It changes nothing of the node but where counting begins: CONFIG RESETSTAT.
  */
 final class Observability {
 
@@ -59,6 +60,7 @@ final class Observability {
     private final Rates rates;
     private final WaitProbe waits;
     private final MemoryFigures memory;
+    private final Problems problems;
     private final Info info;
     private final List<Info> standaloneInfo;
     private final MetricsPage page;
@@ -82,6 +84,7 @@ final class Observability {
         memory = new MemoryFigures(
                 storage.keyspace(), storage.memory(), clients.registry(), storage.history(),
                 base.configuration().number("repl-backlog-size"), rates, storage.defrag());
+        problems = NodeProblems.of(node);
         StandaloneSection standalone = new StandaloneSection(
                 entrances, storage.keyspace(), clients.registry(), base.configuration().text("standalone-port"),
                 base.configuration().text("standalone-tls-port"));
@@ -172,6 +175,10 @@ final class Observability {
     /** What Prometheus reads, made anew each time. */
     MetricsPage page() {
         return page;
+    }
+
+    Problems problems() {
+        return problems;
     }
 
     Statistics statistics() {

@@ -2,6 +2,7 @@ package io.granary.node.features;
 
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.info.InfoSection;
+import io.granary.node.problem.ProblemReport;
 import io.granary.node.process.StartFailure;
 import io.granary.slots.command.Command;
 import java.util.List;
@@ -22,6 +23,9 @@ public interface NodeFeature {
     default List<InfoSection> sections() {
         return List.of();
     }
+
+    /** Adds what is wrong with the feature, under the rules of {@link io.granary.node.problem.ProblemSource}. */
+    default void report(ProblemReport report) {}
 
     /** The node is about to open its ports and to load its files. No command has run yet. */
     default void beforeLoad() throws StartFailure {}

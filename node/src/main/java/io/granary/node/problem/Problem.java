@@ -1,0 +1,37 @@
+package io.granary.node.problem;
+
+import io.granary.slots.SlotSet;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A lasting state in which this node refuses or delays something, or will do so.
+ *
+ * @param slots the slots whose clients suffer the effect; all slots on a primary without cluster mode
+ * @param nodes the other nodes that are involved, as {@code host:port}; the code says how
+ * @param cause a clause that continues the node's address: {@code refuses writes, because its memory is full (10.00M)}
+ * @param facts figures for programs, by names that the code explains
+ */
+public record Problem(ProblemCode code, Effect effect, SlotSet slots, List<String> nodes, String cause, Map<String, String> facts) {
+
+    /** A problem that concerns no slots and no other nodes. */
+    public static Problem of(ProblemCode code, Effect effect, String cause) {
+        return new Problem(code, effect, SlotSet.EMPTY, List.of(), cause, Map.of());
+    }
+
+    public Problem in(SlotSet concerned) {
+        return new Problem(code, effect, concerned, nodes, cause, facts);
+    }
+
+    public Problem with(List<String> involved) {
+        return new Problem(code, effect, slots, List.copyOf(involved), cause, facts);
+    }
+
+    public Problem fact(String name, Object value) {
+        Map<String, String> more = new TreeMap<>(facts);
+        more.put(name, value.toString());
+        return new Problem(code, effect, slots, nodes, cause, Collections.unmodifiableMap(more));
+    }
+}

@@ -1,0 +1,98 @@
+package io.granary.node.problem;
+
+import java.util.Locale;
+
+/**
+ * The kinds of problems, each with the usual remedy. Programs and alerts depend on the labels, so a label never changes. Each code has an
+ * entry in {@code docs/operating/troubleshooting.md}. Of two problems with one effect, the one that is declared first explains the other.
+ */
+public enum ProblemCode {
+
+    // ---- the process ----
+
+    HALTED("Start the node again, and send us the bug report in its log"),
+    LOOP_STALLED("Check whether the machine swaps or a command runs for long (SLOWLOG GET)"),
+    SHUTTING_DOWN("Wait for its end, or cancel it with SHUTDOWN ABORT"),
+    LOADING("Wait until the data are loaded"),
+    SCRIPT_BUSY("Wait for the script, or end it with SCRIPT KILL or FUNCTION KILL"),
+    PAUSED("Wait for the end of the pause, or end it with CLIENT UNPAUSE"),
+    CLIENTS_FULL("Close idle clients, or raise maxclients and the limit of open files"),
+    INTERNAL_FAULT("Send us the bug report in the node's log"),
+
+    // ---- the cluster ----
+
+    /** No slot has an owner. */
+    NO_CLUSTER("Create a cluster, or add the node to one"),
+    /** The nodes of the problem are the primaries that do not answer. */
+    NO_MAJORITY("Start the missing primaries, or repair the network. If they are lost for good, let their replicas take over"),
+    /** A primary has started without all of its data. The nodes of the problem are the replicas that do not answer. */
+    AWAITS_REPLICA("Start the replicas of the shard. If one is lost for good, remove it from the cluster"),
+    /** The first node of the problem is the failed primary, and the others are its replicas. */
+    SHARD_FAILED("Start the nodes of the shard. If the primary is lost for good, let a replica take over"),
+    SLOTS_UNOWNED("Give the slots an owner"),
+    UNCONFIRMED_SLOTS("Wait some seconds. If it lasts, repair the network between the primaries"),
+    NO_LEASE("Repair the network between the primaries, and check that they can write their nodes.conf"),
+    ARRIVING("Wait some seconds. If it lasts, check the login between the nodes"),
+    /** A replica does not replace its failed primary, which is the node of the problem. */
+    NO_ELECTION("Start the primary. If it is lost for good, let a replica take over"),
+    /** Writes wait for the outcome of a hand-over. The node of the problem is the other end. */
+    HAND_OVER_OPEN("Start the nodes of the other shard, or repair the network"),
+    SLOT_OPEN("Unless a move is running, finish or revert the move"),
+    /** The nodes of the problem do not answer on the bus. */
+    NODE_UNREACHABLE("Start the node, or repair the network. If it is lost for good, remove it from the cluster"),
+    STANDALONE_UNSERVED("Start the owner of the server's slot, or repair the network to it"),
+
+    // ---- memory and files ----
+
+    AOF_FAILED("Make room on its disk; then it continues by itself"),
+    SAVE_FAILED("Make room on its disk, and run BGSAVE"),
+    DISK_STALLED("Check the disk of the node. If it stays slow, let a replica take over"),
+    NODES_FILE_FAILED("Make room on its disk; then it continues by itself"),
+    REWRITE_FAILED("Make room on its disk, and run BGREWRITEAOF"),
+    MEMORY_FULL("Raise maxmemory if the machine has free memory, or move slots to other primaries"),
+    GROUP_FULL("Raise the limit of the memory group, or delete some of its keys"),
+
+    // ---- replication ----
+
+    /** The nodes of the problem are the replicas that count and do not confirm. */
+    NO_QUORUM("Start the replica, or repair the network to it. If it is lost for good, remove it from the cluster"),
+    TOO_FEW_REPLICAS("Start or add replicas, or lower min-replicas-to-write"),
+    /** The node of the problem is the primary. */
+    REPLICA_LINK("Start the primary, or correct what the cause names"),
+    /** The node of the problem is the replica. Its fact {@code waiting-bytes} says how much waited for it. */
+    REPLICA_SLOW("Raise client-output-buffer-limit for replicas, and repl-backlog-size"),
+    /** The node of the problem is the replica. Its facts are {@code maxmemory} and {@code needed-bytes}. */
+    REPLICA_SMALL("Give the replica the maxmemory of its primary"),
+
+    // ---- logins and certificates ----
+
+    NODE_LOGIN("Set masteruser and masterauth to a login that the nodes accept"),
+    CERTIFICATE_REFUSED("Give all nodes certificates of an authority that all of them trust"),
+    CERTIFICATE_EXPIRES("Replace the files of the certificate, and let the node read them"),
+
+    // ---- what all nodes have in common, and features ----
+
+    SHARED_STATE_UNSAVED("Make room on its disk; then it continues by itself"),
+    SHARED_STATE_APART("Correct what the cause names; then the nodes exchange their state by themselves"),
+    SHARED_STATE_REFUSED("Change the shared value, or the node that cannot use it"),
+    /** Its facts are {@code keys} and {@code bytes}. */
+    KEYS_FLUSHED("If this was a mistake, bring the keys back with granary undo"),
+    FOLLOWING_STALLED("Correct what the cause names, or end the following"),
+    SOURCE_FAILED("Start the database or service, or correct the definition of the source");
+
+    private final String advice;
+
+    ProblemCode(String advice) {
+        this.advice = advice;
+    }
+
+    /** The name for programs: {@code memory-full}. */
+    public String label() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** The usual remedy, as a sentence without its full stop. The CLI puts a command in its place where it has one. */
+    public String advice() {
+        return advice;
+    }
+}

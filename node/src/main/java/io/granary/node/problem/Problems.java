@@ -1,0 +1,71 @@
+package io.granary.node.problem;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.granary.node.fault.Faults;
+import io.granary.node.system.Clock;
+import io.granary.slots.SlotSet;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/** The list of a node's problems. It asks all sources anew each time, and remembers since when each problem has lasted. */
+public final class Problems {
+
+    /** How often the node makes the list if no client asks for it. This is the precision of {@link Open#sinceMs}. */
+    public static final long PERIOD_MS = 1000;
+
+    private static final Comparator<Open> WORST_FIRST =
+            Comparator.comparing((Open open) -> open.problem().effect()).thenComparing(open -> open.problem().code());
+
+    /** @param sinceMs when the node first noticed the problem, as Unix time */
+    public record Open(Problem problem, long sinceMs) {}
+
+    /** A problem stays the same while its figures, its slots and its effect change. */
+    private record Identity(ProblemCode code, List<String> nodes) {}
+
+    private final List<ProblemSource> sources;
+    private final Supplier<SlotSet> ownSlots;
+    private final Clock clock;
+    private final Faults faults;
+    @GuardedBy("this")
+    private Map<Identity, Long> since = Map.of();
+
+    /** @param ownSlots the slots that this node serves as a primary */
+    public Problems(List<ProblemSource> sources, Supplier<SlotSet> ownSlots, Clock clock, Faults faults) {
+        this.sources = List.copyOf(sources);
+        this.ownSlots = ownSlots;
+        this.clock = clock;
+        this.faults = faults;
+    }
+
+    /** The present problems, the worst first. */
+    public List<Open> now() {
+        ProblemReport report = new ProblemReport(ownSlots);
+        for (ProblemSource source : sources) {
+            try {
+                source.report(report);
+            } catch (RuntimeException fault) {
+                faults.report("the list of problems", fault);
+            }
+        }
+        return dated(report.problems());
+    }
+
+    private synchronized List<Open> dated(List<Problem> problems) {
+        long nowMs = clock.unixMs();
+        Map<Identity, Long> lasting = new HashMap<>();
+        List<Open> open = new ArrayList<>();
+        for (Problem problem : problems) {
+            Identity identity = new Identity(problem.code(), problem.nodes());
+            long sinceMs = since.getOrDefault(identity, nowMs);
+            lasting.put(identity, sinceMs);
+            open.add(new Open(problem, sinceMs));
+        }
+        since = lasting;
+        open.sort(WORST_FIRST);
+        return open;
+    }
+}
