@@ -82,10 +82,10 @@ public record PlanFile(Plan plan, Map<String, String> addresses) {
         return new PlanFile(new Plan(moves), addresses);
     }
 
-    /** Reads slots as {@code 0-99 200} or {@code 0-99,200}. */
+    /** Reads slots as {@code 0-99 200} or {@code 0-99,200}, also from several lines. */
     public static List<SlotRange> ranges(String text) {
         List<SlotRange> slots = new ArrayList<>();
-        for (String range : text.strip().split("[ ,]+")) {
+        for (String range : text.strip().split("[\\s,]+")) {
             String[] ends = range.split("-", 2);
             try {
                 slots.add(new SlotRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1])));
