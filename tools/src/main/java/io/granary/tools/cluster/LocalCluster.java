@@ -32,7 +32,6 @@ public final class LocalCluster {
     private final List<LocalNode> created = new ArrayList<>();
     private List<String> further = List.of();
     private List<String> failures = List.of();
-    private boolean resumed;
 
     private LocalCluster(Path data, List<LocalNode> nodes) {
         this.data = data;
@@ -128,9 +127,9 @@ public final class LocalCluster {
         further = wayIn.arguments();
     }
 
-    /** Whether the nodes were members of a cluster before they started. */
-    public boolean isResumed() {
-        return resumed;
+    /** Whether this object has written the first configuration of the node. */
+    public boolean isNew(Address node) {
+        return created.stream().anyMatch(each -> each.address().equals(node));
     }
 
     /** Why some nodes did not start, although others did. */
@@ -159,9 +158,7 @@ public final class LocalCluster {
             return new LocalCluster(data, List.copyOf(started.keySet()));
         } catch (IOException | RuntimeException failure) {
             new LocalCluster(data, started.keySet().stream().filter(node -> !members.contains(node)).toList()).stopAfter(failure);
-            for (LocalNode node : created) {
-                Files.deleteIfExists(node.configuration());
-            }
+            discardNewNodes(failure);
             throw failure;
         }
     }
@@ -172,7 +169,7 @@ public final class LocalCluster {
     }
 
     private void start(Path launcher, List<Integer> sharedPorts, Deadline deadline, Map<LocalNode, Process> started) throws IOException {
-        resumed = nodes.stream().allMatch(LocalNode::isMember);
+        boolean resumed = nodes.stream().allMatch(LocalNode::isMember);
         for (LocalNode node : nodes) {
             if (node.process().isEmpty()) {
                 started.put(node, node.start(launcher, sharedPorts, further));
@@ -210,6 +207,18 @@ public final class LocalCluster {
     public void stopAfter(Exception failure) {
         try {
             stop(Deadline.inSeconds(STOP_SECONDS_MAX));
+        } catch (IOException second) {
+            failure.addSuppressed(second);
+        }
+    }
+
+    /** Stops the new nodes, which have not joined a cluster yet, and takes them out of the data folder. Their logs stay. */
+    public void discardNewNodes(Exception failure) {
+        try {
+            new LocalCluster(data, created).stop(Deadline.inSeconds(STOP_SECONDS_MAX));
+            for (LocalNode node : created) {
+                node.discard();
+            }
         } catch (IOException second) {
             failure.addSuppressed(second);
         }

@@ -7,6 +7,8 @@ import io.granary.tools.client.ErrorReply;
 import java.io.File;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,11 +29,16 @@ import org.jspecify.annotations.Nullable;
 public final class LocalNode {
 
     private static final int LOG_LINES_TO_SHOW = 5;
+    private static final int LOG_BYTES_TO_READ = 64 * 1024;
     private static final int ASK_TIMEOUT_MS = 2000;
     private static final String HANDS_OVER = "shutdown-on-sigterm failover";
 
     private final Path folder;
     private final Address address;
+    /** The files that the folder had before this object wrote the first configuration. */
+    private List<Path> earlierFiles = List.of();
+    /** The size of the log before this object started the node. */
+    private long earlierLogBytes;
 
     LocalNode(Path data, int port) {
         this.folder = data.resolve(Integer.toString(port));
@@ -113,6 +120,7 @@ public final class LocalNode {
         ProcessBuilder builder = new ProcessBuilder(words).directory(folder.toFile())
                 .redirectInput(new File("/dev/null")).redirectErrorStream(true).redirectOutput(output().toFile());
         builder.environment().put("GRANARY_NO_BUILD", "1");
+        earlierLogBytes = Files.exists(log()) ? Files.size(log()) : 0;
         Process process = builder.start();
         record().write(process.toHandle());
         return process;
@@ -132,6 +140,7 @@ public final class LocalNode {
      */
     void configure(@Nullable String user, @Nullable String password, List<String> directives) throws IOException {
         Files.createDirectories(folder);
+        earlierFiles = files();
         String text = firstConfiguration() + directives.stream().map(line -> line.strip() + "\n").collect(Collectors.joining());
         if (password == null) {
             Files.writeString(configuration(), text);
@@ -257,16 +266,20 @@ public final class LocalNode {
         }
     }
 
-    /** The end of the log of a node that has failed to start. */
+    /** The end of what a node has logged since it was started, and failed. */
     String lastWords() throws IOException {
-        List<String> words = new ArrayList<>();
-        for (Path file : List.of(output(), log())) {
-            if (Files.exists(file)) {
-                List<String> lines = Files.readAllLines(file);
-                words.addAll(lines.subList(Math.max(0, lines.size() - LOG_LINES_TO_SHOW), lines.size()));
-            }
+        return Stream.concat(lastLines(output(), 0), lastLines(log(), earlierLogBytes)).collect(Collectors.joining(System.lineSeparator()));
+    }
+
+    private static Stream<String> lastLines(Path file, long skippedBytes) throws IOException {
+        if (!Files.exists(file)) {
+            return Stream.empty();
         }
-        return String.join(System.lineSeparator(), words);
+        try (SeekableByteChannel channel = Files.newByteChannel(file)) {
+            channel.position(Math.max(skippedBytes, channel.size() - LOG_BYTES_TO_READ));
+            List<String> lines = new String(Channels.newInputStream(channel).readAllBytes(), StandardCharsets.UTF_8).lines().toList();
+            return lines.stream().skip(Math.max(0, lines.size() - LOG_LINES_TO_SHOW));
+        }
     }
 
     void forgetProcess() throws IOException {
@@ -274,11 +287,28 @@ public final class LocalNode {
         interrupted().delete();
     }
 
-    void wipe() throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+    /**
+     * Removes the first configuration and all that the node has written since, except its logs. Otherwise the node would keep the users
+     * and settings of this attempt in the next one.
+     */
+    void discard() throws IOException {
+        for (Path file : files()) {
+            if (!earlierFiles.contains(file) && !file.equals(log()) && !file.equals(output())) {
                 Files.delete(file);
             }
+        }
+    }
+
+    void wipe() throws IOException {
+        for (Path file : files()) {
+            Files.delete(file);
+        }
+    }
+
+    /** The folder and all in it. Each folder comes after its files. */
+    private List<Path> files() throws IOException {
+        try (Stream<Path> files = Files.walk(folder)) {
+            return files.sorted(Comparator.reverseOrder()).toList();
         }
     }
 }

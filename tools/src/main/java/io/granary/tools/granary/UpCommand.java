@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -64,6 +63,10 @@ final class UpCommand implements Callable<Integer> {
     @Option(names = "--sentinel-port", paramLabel = "PORT",
             description = "let new nodes answer as Sentinels: the first node on this port, the others on the following ones")
     private @Nullable Integer sentinelPort;
+
+    @Option(names = "--metrics-port", paramLabel = "PORT",
+            description = "let new nodes serve /metrics, /healthz and /readyz: the first node on this port, the others on the following ones")
+    private @Nullable Integer metricsPort;
 
     @Option(names = "--directive", paramLabel = "LINE",
             description = "a line for the configuration of new nodes, such as 'cluster-databases 16'; may be repeated")
@@ -108,16 +111,18 @@ final class UpCommand implements Callable<Integer> {
         int count = cluster.nodes().size();
         int first = cluster.firstPort();
         Usage.require(spec, cluster.lastPort() <= 55535, "--port must leave room for the bus ports, 10000 above");
-        Usage.require(spec, sentinelPort == null || sentinelPort >= 1 && sentinelPort <= 65535 - (cluster.lastPort() - first),
-                "--sentinel-port must leave room for a port of each node in 1..65535");
-        Map<Address, Address> sentinels = sentinels(cluster);
+        Map<Address, Address> sentinels = furtherPorts(cluster, "--sentinel-port", sentinelPort);
+        Map<Address, Address> metrics = furtherPorts(cluster, "--metrics-port", metricsPort);
+        Usage.require(spec, count == 1 || !hasDirective("metrics-port"), "each node needs its own metrics-port: use --metrics-port");
         Usage.require(spec, timeoutSeconds >= 0, "--timeout must not be negative");
         Screen screen = output.screen(spec);
         Deadline deadline = Deadline.inSeconds(timeoutSeconds);
         Access access = credentials.access(ANSWER_MS_MAX);
+        Usage.require(spec, access.password() != null || !hasDirective("requirepass"),
+                "this tool and the replicas need the password, too: use --password or --askpass in place of requirepass");
 
-        cluster.configure(access, node -> Stream.concat(
-                directives.stream(), Stream.ofNullable(sentinels.get(node)).map(sentinel -> "sentinel-port " + sentinel.port())).toList());
+        cluster.configure(access, node -> Stream.of(directives, line("sentinel-port", sentinels.get(node)), line("metrics-port", metrics.get(node)))
+                .flatMap(List::stream).toList());
         WayIn wayIn = new WayIn();
         if (rescue) {
             cluster.stop(deadline);
@@ -129,9 +134,7 @@ final class UpCommand implements Callable<Integer> {
             wayIn.open(cluster.addresses(), access);
             deadline.await(() -> Survey.of(cluster.addresses(), access).reachable());
         }
-        if (cluster.isResumed()) {
-            requireEntrance(cluster, access);
-        }
+        requireEntrance(cluster, access);
         try {
             requirePassword(cluster);
         } catch (IOException open) {
@@ -158,16 +161,22 @@ final class UpCommand implements Callable<Integer> {
                         + "   for applications without cluster support: redis://127.0.0.1:" + standalonePort);
             }
             if (!sentinels.isEmpty()) {
-                screen.say("  sentinels " + sentinels.values().stream().map(Address::toString).collect(Collectors.joining(",")));
+                screen.say("  sentinels " + String.join(",", texts(sentinels)));
+            }
+            if (!metrics.isEmpty()) {
+                screen.say("  metrics   " + String.join(",", texts(metrics)));
             }
             screen.say("  look      " + Suggestion.of("status") + data.option() + (credentials.given() ? " --askpass" : ""));
             screen.say("  stop      " + Suggestion.of("down") + data.option());
         } else {
-            explain(Survey.of(cluster.addresses(), access), screen);
+            explain(Survey.spreadingFrom(cluster.addresses(), access), screen);
         }
         Map<String, Object> facts = facts(cluster, standalonePorts, formed, started, seconds);
         if (!sentinels.isEmpty()) {
-            facts.put("sentinels", sentinels.values().stream().map(Address::toString).toList());
+            facts.put("sentinels", texts(sentinels));
+        }
+        if (!metrics.isEmpty()) {
+            facts.put("metrics", texts(metrics));
         }
         if (source != null) {
             facts.put("copiedKeys", copied);
@@ -176,15 +185,29 @@ final class UpCommand implements Callable<Integer> {
         return formed ? ExitCode.OK : ExitCode.UNHEALTHY;
     }
 
-    /** The address at which each node answers as a Sentinel; none without the option. */
-    private Map<Address, Address> sentinels(LocalCluster cluster) {
-        Map<Address, Address> sentinels = new LinkedHashMap<>();
-        if (sentinelPort != null) {
+    /** A further address for each node, from the port of an option on; none without the option. */
+    private Map<Address, Address> furtherPorts(LocalCluster cluster, String option, @Nullable Integer first) {
+        Map<Address, Address> further = new LinkedHashMap<>();
+        if (first != null) {
+            Usage.require(spec, first >= 1 && first <= 65535 - (cluster.lastPort() - cluster.firstPort()),
+                    option + " must leave room for a port of each node in 1..65535");
             for (Address node : cluster.addresses()) {
-                sentinels.put(node, new Address(node.host(), sentinelPort + node.port() - cluster.firstPort()));
+                further.put(node, new Address(node.host(), first + node.port() - cluster.firstPort()));
             }
         }
-        return sentinels;
+        return further;
+    }
+
+    private static List<String> line(String directive, @Nullable Address further) {
+        return further == null ? List.of() : List.of(directive + " " + further.port());
+    }
+
+    private static List<String> texts(Map<Address, Address> further) {
+        return further.values().stream().map(Address::toString).toList();
+    }
+
+    private boolean hasDirective(String name) {
+        return directives.stream().anyMatch(directive -> directive.strip().split("\\s", 2)[0].equalsIgnoreCase(name));
     }
 
     private void requireUsable(String directive) {
@@ -215,7 +238,12 @@ final class UpCommand implements Callable<Integer> {
     private void requireEntrance(LocalCluster cluster, Access access) throws IOException {
         Optional<Lockout> lockout = Lockout.of(cluster, access);
         if (lockout.isPresent()) {
-            throw new IOException(lockout.get().advice(Suggestion.of("up", "--rescue") + data.option()));
+            IOException failure = new IOException(cluster.isNew(lockout.get().node())
+                    ? "the new nodes refuse this tool, and are stopped again: " + lockout.get().refusal()
+                            + "\nLeave out the --directive that causes this, or log in as a user with all rights (--user NAME --askpass)"
+                    : lockout.get().advice(Suggestion.of("up", "--rescue") + data.option()));
+            cluster.discardNewNodes(failure);
+            throw failure;
         }
         if (!cluster.failures().isEmpty()) {
             throw othersRun(String.join("\n", cluster.failures()), cluster, access);

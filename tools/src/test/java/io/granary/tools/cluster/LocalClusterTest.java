@@ -143,9 +143,10 @@ class LocalClusterTest {
         LocalNode first = cluster.nodes().getFirst();
         Files.createDirectories(first.configuration().getParent());
         Files.writeString(first.configuration(), "no-such-directive yes\n");
+        Files.writeString(first.log(), "a line of an earlier start\n");
 
         assertThatThrownBy(() -> cluster.start(launcher, Deadline.inSeconds(60)))
-                .isInstanceOf(IOException.class).hasMessageContaining("no-such-directive");
+                .isInstanceOf(IOException.class).hasMessageContaining("no-such-directive").hasMessageNotContaining("earlier start");
         assertThat(data).exists();
     }
 

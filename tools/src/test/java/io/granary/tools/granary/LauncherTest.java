@@ -18,6 +18,7 @@ import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.docs.TestDistribution;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -110,17 +111,38 @@ class LauncherTest {
     void newNodesGetDirectivesAndOthersMustHaveThem() throws IOException {
         int port = NodePorts.next();
         int sentinel = NodePorts.next();
+        int metrics = NodePorts.next();
         String quorum = "cluster-write-quorum majority";
         try {
             JsonNode up = json("up", "--nodes", "1", "--port", Integer.toString(port), "--directive", quorum,
-                    "--directive", "cluster-linearizable-reads yes", "--sentinel-port", Integer.toString(sentinel));
+                    "--directive", "cluster-linearizable-reads yes", "--sentinel-port", Integer.toString(sentinel),
+                    "--metrics-port", Integer.toString(metrics));
             assertThat(up.path("ok").asBoolean()).as(up + Files.readString(errors)).isTrue();
             assertThat(json("call", "127.0.0.1:" + port, "CONFIG", "GET", "cluster-linearizable-reads").toString()).contains("yes");
             assertThat(up.path("sentinels").get(0).asText()).isEqualTo("127.0.0.1:" + sentinel);
             assertThat(ask(sentinel, "INFO", "sentinel")).contains("address=127.0.0.1:" + up.path("standalonePort").asInt());
+            assertThat(shell("curl -fs http://" + up.path("metrics").get(0).asText() + "/readyz")).isEqualTo("ok\n");
 
             assertThat(json("up", "--directive", quorum).path("ok").asBoolean()).isTrue();
             assertThat(json("up", "--directive", "cluster-databases 4").path("problem").asText()).contains("without 'cluster-databases 4'");
+        } finally {
+            json("down");
+        }
+    }
+
+    @Test
+    @Tag("system")
+    void newNodesThatLockOutTheToolAreStoppedAndLeaveOnlyTheirLogs() throws IOException {
+        String port = Integer.toString(NodePorts.next());
+        try {
+            assertThat(printed("up", "--port", port, "--directive", "requirepass secret") + Files.readString(errors)).contains("--password");
+            assertThat(folder.resolve("data")).doesNotExist();
+
+            JsonNode locked = json("up", "--nodes", "1", "--port", port, "--directive", "user default on >secret ~* +@all");
+
+            assertThat(locked.path("problem").asText()).contains("are stopped again", "asks for a password", "--directive");
+            assertThatThrownBy(() -> ask(Integer.parseInt(port), "PING")).isInstanceOf(ConnectException.class);
+            assertThat(folder.resolve("data/" + port).toFile().list()).containsExactlyInAnyOrder("granary.log", "output.log");
         } finally {
             json("down");
         }
