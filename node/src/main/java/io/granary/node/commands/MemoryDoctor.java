@@ -17,7 +17,7 @@ final class MemoryDoctor {
         if (now.used() + now.flushed() + now.gaps() < SMALL_BYTES) {
             return "Hi Sam, this instance is empty or is using very little memory, my issues detector can't be used in these"
                     + " conditions. Please, leave for your mission on Earth and fill it with some data. The new Sam and I will be"
-                    + " back to our programming as soon as I finished rebooting.\n";
+                    + " back to our programming as soon as I finished rebooting.\n\n" + parts(now);
         }
         List<String> findings = findings(now);
         String verdict = findings.isEmpty()

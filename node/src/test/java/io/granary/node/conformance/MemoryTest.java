@@ -62,6 +62,7 @@ class MemoryTest {
         assertThat(large).isBetween(100_000L, 130_000L);
         assertThat(InfoText.of(client, "memory").number("used_memory") - before).isGreaterThan(100_000 + 10)
                 .isLessThanOrEqualTo(small + large);
+        assertThat(client.ask("MEMORY", "DOCTOR").text()).contains("very little memory", "0 MB  data", "MB  the Java virtual machine");
         for (int i = 0; i < 5_000; i++) {
             client.ask("SET", "k" + i, "v".repeat(2_000));
         }
