@@ -15,6 +15,7 @@ final class NodeProblems {
     static Problems of(Parts node) {
         Foundation base = node.base();
         List<ProblemSource> sources = new ArrayList<>();
+        sources.add(report -> node.peers().nodes().takenAddresses().report(node.peers().view(), report));
         node.features().forEach(feature -> sources.add(feature::report));
         return new Problems(sources, () -> ownSlots(node), base.clock(), base.faults());
     }

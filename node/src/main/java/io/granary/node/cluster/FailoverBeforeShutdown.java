@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a replica take over before this primary shuts down: SHUTDOWN FAILOVER, {@code shutdown-on-sigterm failover}. This node sends CLUSTER FAILOVER
@@ -97,9 +98,13 @@ public final class FailoverBeforeShutdown {
                 .thenComparing(Comparator.comparingLong(ReplicaLink::ackedOffset).reversed())).toList();
     }
 
-    private String zone(ReplicaLink link) {
+    private @Nullable NodeView node(ReplicaLink link) {
         WriteQuorum.Follower identity = link.identity();
-        NodeView node = identity == null ? null : view.get().node(identity.node());
+        return identity == null ? null : view.get().node(identity.node());
+    }
+
+    private String zone(ReplicaLink link) {
+        NodeView node = node(link);
         return node == null ? "" : node.zone();
     }
 
@@ -131,7 +136,10 @@ public final class FailoverBeforeShutdown {
     }
 
     private void order(ReplicaLink replica) throws IOException {
-        try (NodeConnection connection = nodes.open(new InetSocketAddress(replica.address(), replica.port()))) {
+        NodeView node = node(replica);
+        // Redis and Valkey do not tell their primary who they are
+        try (NodeConnection connection =
+                node == null ? nodes.open(new InetSocketAddress(replica.address(), replica.port())) : nodes.begin(node)) {
             connection.order(ANSWER_MS_MAX, "CLUSTER", "FAILOVER");
         }
     }

@@ -33,8 +33,10 @@ public final class ByteConnection implements ReadableByteChannel {
 
     /** @param dial starts to connect with the given handler, which keeps the buffers that it receives */
     ByteConnection(Function<ChannelHandler, ChannelFuture> dial) throws IOException {
+        ChannelFuture connecting = dial.apply(new Inlet());
+        channel = connecting.channel();
         try {
-            channel = Connecting.await(dial.apply(new Inlet()));
+            Connecting.await(connecting, NodeConnector.OPEN_MS);
         } catch (IOException failed) {
             // unlike close, this does not ask the channel for more bytes
             pipe.fail("there is no connection");

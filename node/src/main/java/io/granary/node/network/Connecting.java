@@ -1,6 +1,5 @@
 package io.granary.node.network;
 
-import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -11,19 +10,27 @@ final class Connecting {
     private Connecting() {}
 
     /** Waits until a connection is made. Closes it if that fails. */
-    static Channel await(ChannelFuture connecting) throws IOException {
-        Channel channel = connecting.channel();
+    static void await(ChannelFuture connecting, long timeoutMs) throws IOException {
         try {
-            connecting.await();
+            if (!connecting.await(timeoutMs)) {
+                throw new IOException("no reply in time");
+            }
+            requireNoFailure(connecting);
         } catch (InterruptedException _) {
-            channel.close();
+            connecting.channel().close();
             throw interrupted();
+        } catch (IOException failure) {
+            connecting.channel().close();
+            throw failure;
         }
-        if (!connecting.isSuccess()) {
-            channel.close();
-            throw new IOException(SocketReason.of(connecting.cause()), connecting.cause());
+    }
+
+    /** Throws the reason if a connection could not be made. */
+    static void requireNoFailure(ChannelFuture connecting) throws IOException {
+        Throwable cause = connecting.cause();
+        if (cause != null) {
+            throw cause instanceof NodeConnection.Refusal refusal ? refusal : new IOException(SocketReason.of(cause), cause);
         }
-        return channel;
     }
 
     /** The failure of a thread that was interrupted while it waited. */

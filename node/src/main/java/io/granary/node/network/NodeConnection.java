@@ -33,6 +33,7 @@ public final class NodeConnection implements AutoCloseable {
     private static final String CLOSED = "the connection was closed";
 
     private final Replies replies;
+    private final ChannelFuture connecting;
     private final Channel channel;
 
     /** The other node has answered with an error. */
@@ -130,14 +131,26 @@ public final class NodeConnection implements AutoCloseable {
     }
 
     /**
-     * Connects. Not for an event loop.
+     * Starts to connect.
      *
      * @param atOnce how many requests may be sent before the reply to the first one is taken
      * @param dial starts to connect with the given handler
      */
-    NodeConnection(int atOnce, Function<ChannelHandler, ChannelFuture> dial) throws IOException {
+    NodeConnection(int atOnce, Function<ChannelHandler, ChannelFuture> dial) {
         replies = new Replies(atOnce);
-        channel = Connecting.await(dial.apply(replies));
+        connecting = dial.apply(replies);
+        channel = connecting.channel();
+        connecting.addListener(_ -> {
+            if (!connecting.isSuccess()) {
+                replies.end(CLOSED);
+            }
+        });
+    }
+
+    /** Waits until the connection is made. Closes it if that fails. */
+    NodeConnection connected(int timeoutMs) throws IOException {
+        Connecting.await(connecting, timeoutMs);
+        return this;
     }
 
     /** Logs in if a password is configured. Closes the connection if the other node refuses the login. */
@@ -159,11 +172,12 @@ public final class NodeConnection implements AutoCloseable {
 
     /** Whether the other node has not closed the connection yet. */
     public boolean isOpen() {
-        return replies.end == null && channel.isActive();
+        return replies.end == null && (!connecting.isDone() || connecting.isSuccess() && channel.isActive());
     }
 
     private void requireOpen() throws IOException {
         if (!isOpen()) {
+            Connecting.requireNoFailure(connecting);
             throw new IOException(CLOSED);
         }
     }
@@ -187,7 +201,15 @@ public final class NodeConnection implements AutoCloseable {
     /** Sends a request. {@link #poll} returns its reply. */
     public void begin(byte[] request) throws IOException {
         requireOpen();
-        channel.writeAndFlush(Unpooled.wrappedBuffer(request));
+        if (connecting.isSuccess()) {
+            channel.writeAndFlush(Unpooled.wrappedBuffer(request));
+        } else {
+            connecting.addListener(_ -> {
+                if (connecting.isSuccess()) {
+                    channel.writeAndFlush(Unpooled.wrappedBuffer(request));
+                }
+            });
+        }
     }
 
     /**
@@ -260,6 +282,7 @@ public final class NodeConnection implements AutoCloseable {
         }
         if (answer != null && answer == replies.end) {
             replies.frames.add(answer);
+            Connecting.requireNoFailure(connecting);
             throw new IOException(answer.text());
         }
         return answer;

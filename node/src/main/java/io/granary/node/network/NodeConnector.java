@@ -24,18 +24,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Opens connections to the client ports of other nodes: through the {@link PeerNetwork}, from {@code bind-source-addr}, and encrypted if
- * the nodes use TLS. One of the event loops for clients serves each connection.
+ * the nodes use TLS. One of the event loops for clients serves each connection. A connection to a node of the cluster begins with a
+ * {@link NodeLogin}, so the requests of the caller reach no other node.
  */
 public final class NodeConnector {
 
     private static final int CONNECT_MS = 2000;
     private static final int LOGIN_MS = 5000;
+    static final int OPEN_MS = CONNECT_MS + LOGIN_MS;
 
     private final Supplier<EventLoops> allLoops;
     private final SourceAddress source;
     private final PeerNetwork network;
     private final NodeTls tls;
     private final Configuration configuration;
+    private final TakenAddresses taken = new TakenAddresses();
 
     /** @param loops asked for when a connection is made */
     public NodeConnector(
@@ -47,8 +50,12 @@ public final class NodeConnector {
         this.configuration = configuration;
     }
 
+    public TakenAddresses takenAddresses() {
+        return taken;
+    }
+
     /** The address of a node's port for clients. */
-    public InetSocketAddress address(NodeView node) {
+    private InetSocketAddress address(NodeView node) {
         return new InetSocketAddress(node.ip(), secures(node) ? node.tlsPort() : node.port());
     }
 
@@ -71,15 +78,25 @@ public final class NodeConnector {
         return encryption(secures(node));
     }
 
-    /** Starts to connect to a node on an event loop of the caller's choice. The handler may keep the buffers that it receives. */
+    /**
+     * Starts to connect to a node and to log in, on an event loop of the caller's choice. The handler may keep the buffers that it receives.
+     * Only the TCP handshake has a timeout. The result fails with a {@link NodeConnection.Refusal} if the node answers with an error.
+     */
     public ChannelFuture connect(NodeView node, EventLoop loop, int timeoutMs, ChannelHandler handler) {
-        return connect(address(node), bootstrap(loop, encryption(node), timeoutMs, handler, null));
+        return connect(node, Login.of(configuration), loop, timeoutMs, null, handler);
+    }
+
+    private ChannelFuture connect(
+            NodeView node, Login login, EventLoop loop, int timeoutMs, @Nullable RecvByteBufAllocator buffers, ChannelHandler handler) {
+        NodeLogin first = new NodeLogin(login, node.id());
+        return first.after(connect(address(node), bootstrap(loop, encryption(node), timeoutMs, buffers, first, handler)), loop)
+                .addListener(done -> taken.dialled(node, done.cause()));
     }
 
     private ChannelFuture connect(InetSocketAddress address, @Nullable Consumer<Channel> encryption, int timeoutMs, ChannelHandler handler) {
         EventLoops loops = allLoops.get();
         EventLoop loop = loops.group().next();
-        return connect(address, bootstrap(loop, encryption, timeoutMs, handler, loops.buffers(loop, encryption != null, null)));
+        return connect(address, bootstrap(loop, encryption, timeoutMs, loops.buffers(loop, encryption != null, null), handler));
     }
 
     private ChannelFuture connect(InetSocketAddress address, Bootstrap connection) {
@@ -108,8 +125,8 @@ public final class NodeConnector {
 
     /** @param buffers for the reads of the connection; null for new ones */
     private Bootstrap bootstrap(
-            EventLoop loop, @Nullable Consumer<Channel> encryption, int timeoutMs, ChannelHandler handler,
-            @Nullable RecvByteBufAllocator buffers) {
+            EventLoop loop, @Nullable Consumer<Channel> encryption, int timeoutMs, @Nullable RecvByteBufAllocator buffers,
+            ChannelHandler... handlers) {
         EventLoops loops = allLoops.get();
         return new Bootstrap()
                 .group(loop)
@@ -129,7 +146,7 @@ public final class NodeConnector {
                         if (encryption != null) {
                             encryption.accept(channel);
                         }
-                        channel.pipeline().addLast(handler);
+                        channel.pipeline().addLast(handlers);
                     }
                 });
     }
@@ -141,10 +158,21 @@ public final class NodeConnector {
 
     /** As {@link #open(NodeView)}. So many requests may be sent before the reply to the first one is taken. */
     public NodeConnection open(NodeView node, int atOnce) throws IOException {
-        return open(address(node), encryption(node), CONNECT_MS, atOnce).login(Login.of(configuration), LOGIN_MS);
+        return begin(node, Login.of(configuration), atOnce).connected(OPEN_MS);
     }
 
-    /** Connects to the client port of a node and logs in. Not for an event loop. */
+    /** As {@link #open(NodeView)}, but does not wait. The first request waits for the login, and its reply reports a failure. */
+    public NodeConnection begin(NodeView node) {
+        return begin(node, Login.of(configuration), 1);
+    }
+
+    private NodeConnection begin(NodeView node, Login login, int atOnce) {
+        EventLoops loops = allLoops.get();
+        EventLoop loop = loops.group().next();
+        return new NodeConnection(atOnce, replies -> connect(node, login, loop, CONNECT_MS, loops.buffers(loop, secures(node), null), replies));
+    }
+
+    /** Connects to the client port of a node whose ID is unknown, and logs in. Not for an event loop. */
     public NodeConnection open(InetSocketAddress address) throws IOException {
         return open(address, encryption(tls.forReplication()), CONNECT_MS).login(Login.of(configuration), LOGIN_MS);
     }
@@ -157,9 +185,13 @@ public final class NodeConnector {
         return open(address, encryption(tls.forCluster()), patienceMs).login(Login.of(configuration), patienceMs);
     }
 
-    /** Connects to the client port of a node that may be a stranger, and sends it no password. Not for an event loop. */
-    public NodeConnection openStranger(NodeView node) throws IOException {
-        return open(address(node), encryption(node), CONNECT_MS);
+    /**
+     * Connects to the client port of a node that may be a stranger, and sends it no password. Not for an event loop.
+     *
+     * @param checked whether the node has to tell its ID, which a node with a password does not
+     */
+    public NodeConnection openStranger(NodeView node, boolean checked) throws IOException {
+        return checked ? begin(node, new Login("", ""), 1).connected(OPEN_MS) : open(address(node), encryption(node), CONNECT_MS);
     }
 
     /** Connects to a server that may belong to no cluster, and logs in there. Not for an event loop. */
@@ -169,24 +201,17 @@ public final class NodeConnector {
 
     /** Connects to a server that may belong to no cluster, and sends it nothing. Not for an event loop. */
     public ByteConnection openBytes(InetSocketAddress address, boolean secured) throws IOException {
-        return openBytes(address, secured ? tls.towardsServer() : null);
-    }
-
-    private ByteConnection openBytes(InetSocketAddress address, @Nullable Consumer<Channel> encryption) throws IOException {
         EventLoop loop = allLoops.get().group().next();
-        return new ByteConnection(received -> connect(address, bootstrap(loop, encryption, CONNECT_MS, received, null)));
+        Consumer<Channel> encryption = secured ? tls.towardsServer() : null;
+        return new ByteConnection(received -> connect(address, bootstrap(loop, encryption, CONNECT_MS, null, received)));
     }
 
-    /** Connects to the client port of a node, and sends it nothing. Not for an event loop. */
+    /** Connects to the client port of a node and logs in. Not for an event loop. */
     public ByteConnection openBytes(NodeView node) throws IOException {
-        return openBytes(address(node), encryption(node));
+        return new ByteConnection(received -> connect(node, allLoops.get().group().next(), CONNECT_MS, received));
     }
 
     private NodeConnection open(InetSocketAddress address, @Nullable Consumer<Channel> encryption, int timeoutMs) throws IOException {
-        return open(address, encryption, timeoutMs, 1);
-    }
-
-    private NodeConnection open(InetSocketAddress address, @Nullable Consumer<Channel> encryption, int timeoutMs, int atOnce) throws IOException {
-        return new NodeConnection(atOnce, replies -> connect(address, encryption, timeoutMs, replies));
+        return new NodeConnection(1, replies -> connect(address, encryption, timeoutMs, replies)).connected(timeoutMs + LOGIN_MS);
     }
 }

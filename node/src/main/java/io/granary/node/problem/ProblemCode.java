@@ -38,6 +38,8 @@ public enum ProblemCode {
     /** Writes wait for the outcome of a hand-over. The node of the problem is the other end. */
     HAND_OVER_OPEN("Start the nodes of the other shard, or repair the network"),
     SLOT_OPEN("Unless a move is running, finish or revert the move"),
+    /** The node of the problem is a member at whose address another node answers. */
+    ADDRESS_TAKEN("Start the member, at another address if necessary. If it is lost for good, remove it from the cluster"),
     /** The nodes of the problem do not answer on the bus. */
     NODE_UNREACHABLE("Start the node, or repair the network. If it is lost for good, remove it from the cluster"),
     STANDALONE_UNSERVED("Start the owner of the server's slot, or repair the network to it"),

@@ -1,5 +1,7 @@
 package io.granary.node.replication;
 
+import io.granary.node.network.Identification;
+import io.granary.node.network.Identification.Outcome;
 import io.granary.node.network.Login;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.FeatureLevel;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * AUTH [user] password                        +OK, or the error of a primary without a password
  * REPLCONF listening-port, ip-address,        +OK, or errors of old primaries, which do no harm
  *          version, capa
- * CLUSTER MYID                                the node ID of the primary, in a cluster; or an error, which does no harm
+ * REPLCONF get node-id                        in a cluster: see {@link Identification}
  * PSYNC id offset [FAILOVER]                  +FULLRESYNC id offset | +CONTINUE [id] | errors
  * </pre>
  *
@@ -94,11 +96,12 @@ public final class Handshake {
     }
 
     /** The request that the next answer belongs to. */
-    private enum Question { PING, AUTH, LISTENING_PORT, IP_ADDRESS, CAPA, VERSION, NODE_ID_LENGTH, NODE_ID, PSYNC }
+    private enum Question { PING, AUTH, LISTENING_PORT, IP_ADDRESS, CAPA, VERSION, NODE_ID, PSYNC }
 
     private final Introduction introduction;
     private final Wish wish;
     private final @Nullable String nodeId;
+    private final Identification identification;
     private final Queue<Question> open = new ArrayDeque<>();
     private final StringBuilder oddities = new StringBuilder();
 
@@ -114,6 +117,7 @@ public final class Handshake {
         this.introduction = introduction;
         this.wish = wish;
         this.nodeId = nodeId;
+        identification = new Identification(nodeId == null ? "" : nodeId);
     }
 
     /** The first request. */
@@ -137,9 +141,7 @@ public final class Handshake {
             case PING -> afterPing(line);
             case AUTH -> line.startsWith("-") && !Login.isHarmless(line) ? new Step.Refuse("Unable to AUTH to MASTER: " + line) : Step.Wait.FOR_MORE;
             case LISTENING_PORT, IP_ADDRESS, CAPA, VERSION -> afterWord(question, line);
-            case NODE_ID_LENGTH -> afterNodeIdLength(line);
-            case NODE_ID -> line.equals(nodeId)
-                    ? psync() : new Step.Retry("the node at this address is " + line + ", and not my master " + nodeId);
+            case NODE_ID -> afterNodeId(line);
             case PSYNC -> afterPsync(line);
         };
     }
@@ -174,7 +176,7 @@ public final class Handshake {
         }
         ask(requests, Question.CAPA, RequestEncoder.encode(words.toArray(String[]::new)));
         if (nodeId != null) {
-            ask(requests, Question.NODE_ID_LENGTH, RequestEncoder.encode("CLUSTER", "MYID"));
+            ask(requests, Question.NODE_ID, identification.request());
         }
         return new Step.Send(requests.toByteArray());
     }
@@ -193,13 +195,17 @@ public final class Handshake {
         return open.isEmpty() ? psync() : Step.Wait.FOR_MORE;
     }
 
-    /** The user for replication may lack the right to send this request. Then the node ID of the primary stays unknown. */
-    private Step afterNodeIdLength(String line) {
-        if (line.startsWith("-")) {
-            return psync();
-        }
-        open.add(Question.NODE_ID);
-        return Step.Wait.FOR_MORE;
+    private Step afterNodeId(String line) {
+        return switch (identification.answered(line)) {
+            case Outcome.Open(byte[] request) -> {
+                open.add(Question.NODE_ID);
+                yield request.length == 0 ? Step.Wait.FOR_MORE : new Step.Send(request);
+            }
+            case Outcome.Accepted _ -> psync();
+            case Outcome.Stranger(String name) -> new Step.Retry("at this address is " + name + ", and not my master " + nodeId);
+            // the same messages as for PSYNC, which would get this error next
+            case Outcome.Refused _ -> afterPsync(line);
+        };
     }
 
     private Step psync() {

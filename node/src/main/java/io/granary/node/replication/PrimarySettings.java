@@ -64,6 +64,10 @@ final class PrimarySettings {
                 node.isEmpty() ? 1 : databases.intValue());
     }
 
+    String nodeId() {
+        return nodeId.get();
+    }
+
     /** @param name the node ID of this node; empty outside a cluster */
     void nodeId(Supplier<String> name) {
         nodeId = name;

@@ -175,6 +175,11 @@ public final class Replication implements AutoCloseable {
         return contact.counted();
     }
 
+    /** The ID of this node; empty outside a cluster. */
+    public String nodeId() {
+        return settings.nodeId();
+    }
+
     /** @param name the cluster's name of this node; empty outside a cluster */
     public void nodeId(Supplier<String> name) {
         settings.nodeId(name);

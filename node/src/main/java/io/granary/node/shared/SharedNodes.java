@@ -151,7 +151,8 @@ final class SharedNodes {
 
     private void exchange(NodeView node) {
         String failure = null;
-        try (NodeConnection peer = connector.openStranger(node)) {
+        // with a password, the seal of the exchange names the node
+        try (NodeConnection peer = connector.openStranger(node, keys.isOpen())) {
             if (new DocumentExchange(peer, node.id(), keys).run(sharing.state())) {
                 caughtUpWith.add(node.id());
             }

@@ -4,6 +4,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.client.ClientProfile;
 import io.granary.node.client.LoopBuffers;
+import io.granary.node.network.NodeConnection;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -279,7 +280,7 @@ final class Join extends ChannelInboundHandlerAdapter {
             sendEarly(next);
             return;
         }
-        Upstream next = new Upstream(this, node.id(), entrance.logsIn(), end, entrance.turns()::end);
+        Upstream next = new Upstream(this, node.id(), end, entrance.turns()::end);
         upstream = next;
         ChannelFuture connecting = entrance.connect(node, next);
         next.channel(connecting.channel());
@@ -288,6 +289,8 @@ final class Join extends ChannelInboundHandlerAdapter {
             if (done.isSuccess()) {
                 byte[] greeting = entrance.greeting(address, secured, end, user, state);
                 done.channel().writeAndFlush(done.channel().alloc().buffer(greeting.length).writeBytes(greeting));
+            } else if (upstream == next && done.cause() instanceof NodeConnection.Refusal error && Upstream.isLasting(error.text())) {
+                refused(next, error.text());
             } else {
                 lost(next);
             }

@@ -2,7 +2,7 @@ package io.granary.node.standalone;
 
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
-import io.granary.node.network.Login;
+import io.granary.node.network.NodeConnection;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -95,7 +95,7 @@ final class PreparedConnections {
 
     private void dial(NodeView to) {
         dialling++;
-        Waiting next = new Waiting(to.id(), entrance.logsIn() ? 2 : 1);
+        Waiting next = new Waiting(to.id());
         ChannelFuture connecting = entrance.connect(to, next);
         next.channel = connecting.channel();
         next.channel().closeFuture().addListener(_ -> next.ended());
@@ -103,13 +103,20 @@ final class PreparedConnections {
             if (done.isSuccess()) {
                 byte[] request = entrance.preparation();
                 done.channel().writeAndFlush(done.channel().alloc().buffer(request.length).writeBytes(request));
-            } else {
-                done.channel().close();
+            } else if (done.cause() instanceof NodeConnection.Refusal refusal) {
+                refused(refusal.text());
             }
         });
     }
 
-    /** One of the connections. It is ready when the owner has answered the login, if there is one, and then the request with OK. */
+    private void refused(String error) {
+        if (Upstream.isLasting(error)) {
+            refused = true;
+            refusedNanos = entrance.nanos();
+        }
+    }
+
+    /** One of the connections. It is ready when the owner has answered the request with OK. */
     private final class Waiting extends ChannelInboundHandlerAdapter {
 
         private static final int LINE_BYTES_MAX = 1024;
@@ -117,12 +124,10 @@ final class PreparedConnections {
         private final NodeId node;
         private final StringBuilder line = new StringBuilder();
         private @Nullable Channel channel;
-        private int replies;
         private boolean dialled;
 
-        Waiting(NodeId node, int replies) {
+        Waiting(NodeId node) {
             this.node = node;
-            this.replies = replies;
         }
 
         Channel channel() {
@@ -148,14 +153,12 @@ final class PreparedConnections {
         }
 
         private void answered(ChannelHandlerContext context, String reply) {
-            boolean fine = reply.startsWith("+") || replies > 1 && Login.isHarmless(reply);
-            if (!fine || !node.equals(owner)) {
-                if (reply.startsWith("-") && Upstream.isLasting(reply.substring(1))) {
-                    refused = true;
-                    refusedNanos = entrance.nanos();
-                }
+            if (reply.startsWith("-")) {
+                refused(reply.substring(1));
+            }
+            if (!reply.startsWith("+") || !node.equals(owner)) {
                 context.close();
-            } else if (--replies == 0) {
+            } else {
                 dialled();
                 ready.add(this);
             }

@@ -12,7 +12,6 @@ import io.granary.node.config.StandalonePorts;
 import io.granary.node.config.TextSetting;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.network.EventLoops;
-import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.network.StandaloneClients;
 import io.granary.node.system.Clock;
@@ -25,7 +24,6 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -67,7 +65,6 @@ public final class StandaloneEntrance implements StandaloneClients {
     private final Clock clock;
     private final Supplier<String> words;
     private final FirstRequests requests;
-    private final Configuration configuration;
     private final LongSetting patienceMs;
     private final DialTurns turns = new DialTurns();
     private final PreparedConnections prepared = new PreparedConnections(this);
@@ -95,7 +92,6 @@ public final class StandaloneEntrance implements StandaloneClients {
         this.clock = clock;
         this.words = words;
         requests = new FirstRequests(table);
-        this.configuration = configuration;
         patienceMs = configuration.number("cluster-node-timeout");
         port = configuration.text("standalone-port");
         securedPort = configuration.text("standalone-tls-port");
@@ -197,7 +193,7 @@ public final class StandaloneEntrance implements StandaloneClients {
         return new WriteBufferWaterMark(WAITING_BYTES_MAX / 2, WAITING_BYTES_MAX);
     }
 
-    /** Starts to connect to the owner, on the event loop of the clients. */
+    /** Starts to connect to the owner and to log in, on the event loop of the clients. */
     ChannelFuture connect(NodeView owner, ChannelHandler handler) {
         ChannelFuture connecting = nodes.connect(owner, loop(), CONNECT_MS, handler);
         Channel channel = connecting.channel();
@@ -237,13 +233,8 @@ public final class StandaloneEntrance implements StandaloneClients {
         return turns;
     }
 
-    /** Whether the request that joins a client comes after a login. Then the owner sends two replies. */
-    boolean logsIn() {
-        return !Login.of(configuration).isEmpty();
-    }
-
     /**
-     * The requests that join a client to the owner.
+     * The request that joins a client to the owner.
      *
      * @param address the client's address, {@code ip:port}
      * @param secured whether the client's connection to this node is encrypted
@@ -261,22 +252,12 @@ public final class StandaloneEntrance implements StandaloneClients {
         } else if (name != null) {
             words.addAll(List.of("USER", name));
         }
-        return requests(words);
+        return RequestEncoder.encode(words.toArray(String[]::new));
     }
 
-    /** The requests that prepare a connection to the owner for a later client. */
+    /** The request that prepares a connection to the owner for a later client. */
     byte[] preparation() {
-        return requests(List.of("CLUSTER", "STANDALONE", Integer.toString(FOR_LATER_CLIENT), Integer.toString(server), "-", "-"));
-    }
-
-    private byte[] requests(List<String> words) {
-        ByteArrayOutputStream requests = new ByteArrayOutputStream();
-        Login login = Login.of(configuration);
-        if (!login.isEmpty()) {
-            requests.writeBytes(login.request());
-        }
-        requests.writeBytes(RequestEncoder.encode(words.toArray(String[]::new)));
-        return requests.toByteArray();
+        return RequestEncoder.encode("CLUSTER", "STANDALONE", Integer.toString(FOR_LATER_CLIENT), Integer.toString(server), "-", "-");
     }
 
     /** The line that describes a client at a prepared connection. The parameters are those of {@link #greeting}. */

@@ -1,7 +1,6 @@
 package io.granary.node.standalone;
 
 import io.granary.gossip.NodeId;
-import io.granary.node.network.Login;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -24,7 +23,6 @@ final class Upstream extends ChannelInboundHandlerAdapter {
     private final NodeId node;
     private final EndMark end;
     private final StringBuilder line = new StringBuilder();
-    private int repliesBefore;
     private @Nullable Channel channel;
     private @Nullable Runnable onDialled;
     private boolean prepared;
@@ -34,21 +32,19 @@ final class Upstream extends ChannelInboundHandlerAdapter {
     private @Nullable ReturnedClient left;
 
     /**
-     * @param logsIn whether the reply to a login comes first
      * @param end the mark with which the owner ends the replies
      * @param onDialled runs when the owner serves the client, or does not
      */
-    Upstream(Join join, NodeId node, boolean logsIn, EndMark end, Runnable onDialled) {
+    Upstream(Join join, NodeId node, EndMark end, Runnable onDialled) {
         this.join = join;
         this.node = node;
         this.end = end;
         this.onDialled = onDialled;
-        repliesBefore = logsIn ? 1 : 0;
     }
 
     /** Creates the handler of a connection that was prepared. */
     Upstream(Join join, NodeId node, EndMark end, Channel prepared) {
-        this(join, node, false, end, () -> { });
+        this(join, node, end, () -> { });
         channel = prepared;
         this.prepared = true;
     }
@@ -155,9 +151,7 @@ final class Upstream extends ChannelInboundHandlerAdapter {
     }
 
     private void answered(ChannelHandlerContext context, String reply) {
-        if (repliesBefore > 0 && (!reply.startsWith("-") || Login.isHarmless(reply))) {
-            repliesBefore--;
-        } else if (reply.startsWith("-")) {
+        if (reply.startsWith("-")) {
             declined = true;
             String reason = new String(reply.substring(1).getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
             if (!isLasting(reason)) {

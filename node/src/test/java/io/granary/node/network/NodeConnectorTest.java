@@ -49,8 +49,8 @@ class NodeConnectorTest {
 
     @Test
     void aThreadThatWaitsForTheConnectionGetsTheReason() {
-        IOException failed = assertThrows(IOException.class, () -> new NodeConnection(1, 
-                replies -> NodeConnector.connect(connection.clone().handler(replies), ADDRESS, null)));
+        IOException failed = assertThrows(IOException.class, () -> new NodeConnection(1,
+                replies -> NodeConnector.connect(connection.clone().handler(replies), ADDRESS, null)).connected(NodeConnector.OPEN_MS));
         assertEquals("too many open files", failed.getMessage());
     }
 

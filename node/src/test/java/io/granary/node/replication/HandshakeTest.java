@@ -9,6 +9,7 @@ import io.granary.node.replication.Handshake.Wish;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.FeatureLevel;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -87,7 +88,7 @@ class HandshakeTest {
     private static Handshake atNodeId() {
         Handshake handshake = new Handshake(PLAIN, new Wish(ID, 1, false), OTHER_ID);
         handshake.opening();
-        assertThat(sent(handshake.answered("+PONG"))).endsWith(request("CLUSTER", "MYID"));
+        assertThat(sent(handshake.answered("+PONG"))).endsWith(request("REPLCONF", "get", "node-id"));
         for (int i = 0; i < 4; i++) {
             assertThat(handshake.answered("+OK")).isInstanceOf(Step.Wait.class);
         }
@@ -103,8 +104,24 @@ class HandshakeTest {
         another.answered("$40");
         assertThat(another.answered(ID)).isInstanceOfSatisfying(Step.Retry.class,
                 later -> assertThat(later.reason()).contains(ID, OTHER_ID));
-        assertThat(sent(atNodeId().answered("-NOPERM this user has no permissions to run the 'cluster|myid' command")))
-                .isEqualTo(request("PSYNC", ID, "1"));
+    }
+
+    private static Handshake atOlderServer() {
+        Handshake handshake = atNodeId();
+        assertThat(sent(handshake.answered("-ERR Unrecognized REPLCONF option: get"))).isEqualTo(request("CLUSTER", "MYID"));
+        return handshake;
+    }
+
+    @Test
+    void anOlderServerIsAcceptedOnlyIfItHasTheIdOrCannotTellIt() {
+        for (String unable : List.of("-NOPERM this user has no permissions to run the 'cluster|myid' command", "-ERR unknown command 'CLUSTER'")) {
+            assertThat(sent(atOlderServer().answered(unable))).isEqualTo(request("PSYNC", ID, "1"));
+        }
+        Handshake handshake = atOlderServer();
+        handshake.answered("$40");
+        assertThat(sent(handshake.answered(OTHER_ID))).isEqualTo(request("PSYNC", ID, "1"));
+        assertThat(atOlderServer().answered("-ERR This instance has cluster support disabled")).isInstanceOf(Step.Retry.class);
+        assertThat(atOlderServer().answered("-LOADING Redis is loading the dataset in memory")).isInstanceOf(Step.Retry.class);
     }
 
     @Test

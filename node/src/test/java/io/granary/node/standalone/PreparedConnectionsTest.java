@@ -93,7 +93,7 @@ class PreparedConnectionsTest {
                         return;
                     }
                     ReferenceCountUtil.release(message);
-                    if (sent.startsWith("*") && !sent.contains("STANDALONE")) {
+                    if (sent.startsWith("*") && !sent.contains("STANDALONE") && !sent.contains("REPLCONF")) {
                         loses.set(false);
                         context.close();
                     }

@@ -24,7 +24,7 @@ final class ShardConnections implements AutoCloseable {
         this.connector = connector;
     }
 
-    /** Takes an open connection, or makes one. Not for an event loop. */
+    /** Takes an open connection, or begins one. A node that hangs must not delay the requests to the others. */
     NodeConnection take(NodeView node) throws IOException {
         if (closed) {
             throw new IOException("this node stops");
@@ -35,7 +35,7 @@ final class ShardConnections implements AutoCloseable {
             known.close();
             known = waiting.pollLast();
         }
-        return known == null ? connector.open(node) : known;
+        return known == null ? connector.begin(node) : known;
     }
 
     /** Gives a connection back whose last request was answered. */

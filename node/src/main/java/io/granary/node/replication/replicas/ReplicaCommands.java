@@ -183,6 +183,10 @@ public final class ReplicaCommands {
         if (call.argc() % 2 == 0) {
             throw Errors.SYNTAX;
         }
+        if (call.argc() == 3 && call.is(1, "GET") && call.is(2, "NODE-ID")) {
+            identify(call);
+            return;
+        }
         ReplicaCapabilities terms = terms(call.session().channel());
         for (int i = 1; i < call.argc(); i += 2) {
             switch (call.request().toText(i).toLowerCase(Locale.ROOT)) {
@@ -205,6 +209,15 @@ public final class ReplicaCommands {
             }
         }
         call.reply().ok();
+    }
+
+    /** Answers the {@link io.granary.node.network.Identification} of another node. */
+    private void identify(NodeCall call) {
+        String id = replication.nodeId();
+        if (id.isEmpty() || call.session().standalone()) {
+            throw Errors.err("This instance has cluster support disabled");
+        }
+        call.reply().bulk(id);
     }
 
     private static String address(NodeCall call, int argument) {

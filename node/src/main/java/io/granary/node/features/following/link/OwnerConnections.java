@@ -5,8 +5,11 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.node.features.following.StepException;
+import io.granary.node.features.following.StepRefusal;
 import io.granary.node.network.ByteConnection;
-import io.granary.node.network.Login;
+import io.granary.node.network.NodeConnection;
+import io.granary.resp.RequestEncoder;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OwnerConnections {
 
+    private static final int LINE_BYTES_MAX = 4096;
     private static final int SILENT_SECONDS = 10;
     private static final String SILENCE = "the owners of the slots confirm no changes. One of them may wait for its replicas, its disk or "
             + "a majority of the primaries";
@@ -36,10 +40,19 @@ final class OwnerConnections {
 
     /** Opens a connection that is ready for the steps of a copy. */
     ByteConnection dial(NodeView owner, String link, long copyNumber) throws IOException {
-        ByteConnection connection = services.nodes().openBytes(owner);
+        ByteConnection connection;
+        try {
+            connection = services.nodes().openBytes(owner);
+        } catch (NodeConnection.Refusal refusal) {
+            throw new StepException(new StepRefusal.Later(refusal.text()));
+        }
         open.put(connection, owner.id());
         try {
-            new Greeting(Login.of(services.configuration()), link, copyNumber).exchange(connection);
+            connection.send(RequestEncoder.encode("CLUSTER", "FOLLOWED", "BEGIN", link, Long.toString(copyNumber)));
+            String answer = connection.line(LINE_BYTES_MAX);
+            if (!answer.startsWith("+")) {
+                throw new StepException(StepRefusal.of(answer.substring(1)));
+            }
         } catch (IOException refused) {
             connection.close();
             throw refused;

@@ -1,0 +1,98 @@
+package io.granary.node.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.conformance.TestNode;
+import io.granary.node.conformance.Wire;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.standalone.StandalonePorts;
+import java.time.Duration;
+
+/** A member announces the port of a server outside of its cluster. So the other members dial a stranger, as if it had got the address. */
+class TakenAddressTest {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    private static String ask(int port, String... request) {
+        try (Wire client = Wire.to(port)) {
+            return client.ask(request);
+        }
+    }
+
+    private static void announce(EmbeddedCluster cluster, EmbeddedNode member, int port) {
+        assertThat(ask(member.port(), "CONFIG", "SET", "cluster-announce-port", Integer.toString(port))).isEqualTo("OK");
+        await().atMost(TIMEOUT).until(() -> cluster.nodes().stream().allMatch(node -> node.view().node(member.id()).port() == port));
+    }
+
+    @Simulated
+    void noClientOfTheStandalonePortReachesAnotherCluster() {
+        try (EmbeddedCluster ours = EmbeddedCluster.start(2); EmbeddedCluster theirs = EmbeddedCluster.start(1)) {
+            int foreign = StandalonePorts.open(theirs.node(0));
+            announce(ours, ours.node(0), theirs.node(0).port());
+            int entrance = StandalonePorts.open(ours.node(1));
+            try (Wire client = Wire.to(entrance)) {
+                assertThat(client.request("RPUSH", "jobs", "ours").isSilent(1000)).isTrue();
+                assertThat(ask(ours.node(1).port(), "PROBLEMS")).contains("address-taken", theirs.node(0).id().hex());
+
+                announce(ours, ours.node(0), ours.node(0).port());
+                assertThat(client.frame().text()).isEqualTo("1");
+            }
+            assertThat(ask(ours.node(1).port(), "PROBLEMS")).doesNotContain("address-taken");
+            assertThat(ask(foreign, "EXISTS", "jobs")).isEqualTo("(integer) 0");
+        }
+    }
+
+    @Simulated
+    void noSearchSlotOrSharedStateReachesAnotherCluster() {
+        try (EmbeddedCluster ours = EmbeddedCluster.start(2, "--cluster-shared", "users"); EmbeddedCluster theirs = EmbeddedCluster.start(1)) {
+            int asking = ours.node(0).port();
+            int stranger = theirs.node(0).port();
+            assertThat(ask(asking, "FT.CREATE", "books", "SCHEMA", "town", "TAG")).isEqualTo("OK");
+            announce(ours, ours.node(1), stranger);
+            assertThat(ask(stranger, "CONFIG", "RESETSTAT")).isEqualTo("OK");
+
+            assertThat(ask(asking, "FT.SEARCH", "books", "*")).contains("at this address is node " + theirs.node(0).id().hex());
+            ask(asking, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "1", "1", "NODE", ours.node(1).id().hex());
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(ask(asking, "CLUSTER", "GETSLOTMIGRATIONS")).contains("at this address is"));
+            assertThat(ask(stranger, "INFO", "commandstats")).doesNotContain("cmdstat_cluster");
+
+            ask(ours.node(1).port(), "ACL", "SETUSER", "app");
+            await().during(Duration.ofSeconds(3)).until(() -> !ask(stranger, "INFO", "commandstats").contains("cmdstat_cluster"));
+        }
+    }
+
+    @Simulated
+    void aReplicaTakesNoDataFromAServerWithoutClusterMode() {
+        replicaKeepsItsData("a server without cluster mode");
+    }
+
+    @Simulated
+    void theCheckNeedsNeitherTheCommandClusterNorMoreRightsThanReplication() {
+        replicaKeepsItsData("at this address is node", "--cluster-enabled", "yes", "--rename-command", "CLUSTER", "");
+    }
+
+    private static void replicaKeepsItsData(String reason, String... ofStranger) {
+        try (EmbeddedCluster ours = EmbeddedCluster.startWithReplicas(1, 1); TestNode stranger = TestNode.start(ofStranger)) {
+            int primary = ours.node(0).port();
+            int replica = ours.node(1).port();
+            assertThat(ask(primary, "SET", "key", "ours")).isEqualTo("OK");
+            await().atMost(TIMEOUT).until(() -> ask(replica, "DBSIZE").equals("(integer) 1"));
+            for (int port : new int[] {primary, stranger.port()}) {
+                assertThat(ask(port, "ACL", "SETUSER", "nodes", "on", ">secret", "+psync", "+replconf", "+ping")).isEqualTo("OK");
+            }
+            assertThat(ask(replica, "CONFIG", "SET", "masteruser", "nodes", "masterauth", "secret")).isEqualTo("OK");
+
+            announce(ours, ours.node(0), stranger.port());
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(ask(replica, "INFO", "replication")).contains(reason));
+            assertThat(ask(stranger.port(), "INFO", "commandstats")).doesNotContain("cmdstat_psync");
+            assertThat(ask(replica, "DBSIZE")).isEqualTo("(integer) 1");
+
+            announce(ours, ours.node(0), primary);
+            await().atMost(TIMEOUT).until(ours.node(1)::isInSync);
+            assertThat(ask(primary, "ACL", "LOG")).doesNotContain("nodes");
+        }
+    }
+}
