@@ -95,7 +95,7 @@ final class Observability {
         info = new Info(sections);
         standaloneInfo = IntStream.range(0, clients.channels().standalone().size())
                 .mapToObj(server -> new Info(sections(base.facts().standalone(), server))).toList();
-        page = new MetricsPage(info, this::clusterInfo, table, statistics, node.slowLog(), node.latency(), node.observed(),
+        page = new MetricsPage(info, this::clusterInfo, problems, table, statistics, node.slowLog(), node.latency(), node.observed(),
                 base.configuration());
     }
 

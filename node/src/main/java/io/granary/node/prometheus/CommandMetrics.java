@@ -5,6 +5,7 @@ import io.granary.node.metrics.LatencyHistogram;
 import io.granary.node.metrics.Statistics;
 import io.granary.node.prometheus.Exposition.Family;
 import io.granary.node.prometheus.Exposition.Kind;
+import io.granary.node.prometheus.Exposition.Part;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
 import java.util.HashMap;
@@ -59,8 +60,8 @@ final class CommandMetrics {
         Family family = page.family(
                 "redis_latency_percentiles_usec", Kind.SUMMARY, "Durations of each command, exact to 1 %");
         percentiles.forEach((percentile, micros) -> family.add(micros, LABEL, command, "quantile", percentile.substring(1)));
-        family.addPart("_sum", calls.get("usec"), LABEL, command);
-        family.addPart("_count", calls.get("calls"), LABEL, command);
+        family.add(Part.SUM, calls.get("usec"), LABEL, command);
+        family.add(Part.COUNT, calls.get("calls"), LABEL, command);
     }
 
     private void histogram(Exposition page, Command<NodeCall> command, String sumMicros) {
@@ -68,12 +69,12 @@ final class CommandMetrics {
         Family family = page.family(
                 "redis_commands_latencies_usec", Kind.HISTOGRAM, "The duration of each command, of LATENCY HISTOGRAM");
         for (LatencyHistogram.Bucket bucket : histogram.buckets()) {
-            family.addPart("_bucket", Long.toString(bucket.calls()), LABEL, command.fullName(), "le",
+            family.add(Part.BUCKET, Long.toString(bucket.calls()), LABEL, command.fullName(), "le",
                     Long.toString(bucket.micros()));
         }
         String calls = Long.toString(histogram.count());
-        family.addPart("_bucket", calls, LABEL, command.fullName(), "le", "+Inf");
-        family.addPart("_sum", sumMicros, LABEL, command.fullName());
-        family.addPart("_count", calls, LABEL, command.fullName());
+        family.add(Part.BUCKET, calls, LABEL, command.fullName(), "le", "+Inf");
+        family.add(Part.SUM, sumMicros, LABEL, command.fullName());
+        family.add(Part.COUNT, calls, LABEL, command.fullName());
     }
 }

@@ -64,16 +64,7 @@ final class Figures implements InfoWriter {
         return switch (value) {
             case "ok", "up" -> "1";
             case "err", "fail", "down" -> "0";
-            default -> isNumber(value) ? value : null;
+            default -> Exposition.isNumber(value) ? value : null;
         };
-    }
-
-    private static boolean isNumber(String value) {
-        try {
-            Double.parseDouble(value);
-            return !value.isEmpty() && Character.isDigit(value.charAt(value.length() - 1));
-        } catch (NumberFormatException _) {
-            return false;
-        }
     }
 }

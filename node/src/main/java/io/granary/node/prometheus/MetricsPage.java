@@ -8,16 +8,21 @@ import io.granary.node.metrics.HotKeys;
 import io.granary.node.metrics.LatencyEvents;
 import io.granary.node.metrics.SlowLog;
 import io.granary.node.metrics.Statistics;
+import io.granary.node.problem.Problems;
 import io.granary.slots.command.CommandTable;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** The page that Prometheus reads: made anew each time it is asked for. */
+/**
+ * The page that Prometheus reads: made anew each time it is asked for. Its sources must not wait for a slot's lock, a disk or another thread.
+ * The page is needed most when these hang, and the health checks run on the same thread.
+ */
 public final class MetricsPage {
 
     private final Info info;
     private final Supplier<Map<String, String>> clusterInfo;
+    private final Problems problems;
     private final SlowLog slowLog;
     private final LatencyEvents latency;
     private final ObservedCalls observed;
@@ -29,10 +34,11 @@ public final class MetricsPage {
 
     /** @param clusterInfo the fields of CLUSTER INFO, none where there is no cluster */
     public MetricsPage(
-            Info info, Supplier<Map<String, String>> clusterInfo, CommandTable<NodeCall> table, Statistics statistics,
+            Info info, Supplier<Map<String, String>> clusterInfo, Problems problems, CommandTable<NodeCall> table, Statistics statistics,
             SlowLog slowLog, LatencyEvents latency, ObservedCalls observed, Configuration configuration) {
         this.info = info;
         this.clusterInfo = clusterInfo;
+        this.problems = problems;
         this.slowLog = slowLog;
         this.latency = latency;
         this.observed = observed;
@@ -49,6 +55,7 @@ public final class MetricsPage {
         clusterInfo.get().forEach(figures::field);
         Exposition page = new Exposition();
         identity(page, figures);
+        ProblemMetrics.write(page, problems.now());
         figures.fields().forEach((field, value) -> plain(page, figures.section(field), field, value));
         replication.write(page, figures);
         databases.write(page, figures);

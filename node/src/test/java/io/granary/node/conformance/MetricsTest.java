@@ -182,6 +182,17 @@ class MetricsTest {
         }
     }
 
+    /** The counters of an election have a hyphen in CLUSTER INFO. */
+    @Test
+    void thePageIsValidAfterAFailover() throws Exception {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 1); Connection replica = connect(cluster.node(1))) {
+            int port = Scrape.open(replica);
+            replica.ask("CLUSTER", "FAILOVER");
+            await().until(() -> cluster.node(1).view().myself().isPrimary());
+            await().untilAsserted(() -> assertThat(Scrape.of(port).value("redis_cluster_stats_messages_auth_req_sent")).isPositive());
+        }
+    }
+
     private static Connection connect(EmbeddedNode node) throws java.io.IOException {
         return Connection.to(node.port());
     }
