@@ -212,9 +212,12 @@ public final class Formation {
                 .filter(entry -> !entry.inHandshake()).count() >= nodes.size());
     }
 
-    /** Waits until all nodes agree, report the cluster state {@code ok}, and all replicas have the data of their primaries. */
+    /**
+     * Waits until all nodes agree, report the cluster state {@code ok}, and all replicas have the data of their primaries. Further members
+     * of the cluster count if they answer, because they may own slots.
+     */
     public boolean awaitOk(Deadline deadline) throws IOException {
-        return deadline.await(() -> allSayOk() && Survey.of(nodes, access).healthy());
+        return deadline.await(() -> allSayOk() && new Survey(Survey.spreadingFrom(nodes, access).answering()).healthy());
     }
 
     /** What {@link #awaitOk} still waits for; empty if the cluster is ok. */

@@ -2,11 +2,24 @@ package io.granary.tools.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.tools.client.Access;
+import io.granary.tools.client.Address;
+import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What {@code granary up} says if the cluster is not ok in time. */
+/** When {@code granary up} calls a cluster ok, and what it says if the cluster is not ok in time. */
 class FormationTest {
+
+    @Test
+    void slotsOfAFurtherMemberHaveAnOwner() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2)) {
+            Formation formation = new Formation(List.of(Address.local(cluster.node(0).port())), 0, Access.within(60_000));
+
+            assertThat(formation.form(Deadline.inSeconds(60))).isTrue();
+        }
+    }
 
     private static List<String> obstacles(String replica) {
         Survey survey = new Reports().primary(1, "a", 1, "0-16383").replica(2, "b", 1).survey();
