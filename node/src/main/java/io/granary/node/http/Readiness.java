@@ -1,7 +1,6 @@
 package io.granary.node.http;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.Service;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.process.Shutdown;
 import io.granary.node.replication.LinkPhase;
@@ -61,7 +60,7 @@ public final class Readiness {
             return "";
         }
         if (!cluster.ok()) {
-            return "the cluster is down. " + Service.of(cluster).text();
+            return "the cluster is down: " + cluster.downReason();
         }
         // An update takes a ready node for a copy of its shard. A node that has lost its volume is none before it follows a primary.
         return choosesRole.getAsBoolean() && cluster.ownedBy(cluster.myself()).isEmpty() ? "choosing its role in the cluster" : "";
