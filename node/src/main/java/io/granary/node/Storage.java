@@ -51,7 +51,8 @@ record Storage(
         Configuration configuration = base.configuration();
         KeyHash hash = new KeyHash(base.random().nextLong(), base.random().nextLong(), base.random().nextLong());
         boolean clustered = configuration.flag("cluster-enabled").value();
-        NativeMemory memory = NativeMemory.reserve(reservedBytes, MemoryOptions.DEFAULT);
+        NativeMemory memory = NativeMemory.reserve(
+                reservedBytes, configuration.flag("disable-thp").value() ? MemoryOptions.SMALL_PAGES : MemoryOptions.DEFAULT);
         int databases = clustered
                 ? DatabaseNumbers.countInCluster(configuration.number("cluster-databases").intValue())
                 : configuration.number("databases").intValue();

@@ -49,9 +49,12 @@ class ConfigAgainstRedisTest {
             // Granary refuses values that are too long for nodes.conf and for the messages of the bus.
             "cluster-announce-ip");
 
-    /** Granary has other defaults on purpose: a replica serves its old data until it has loaded the new data, and compaction is early. */
+    /**
+     * Granary has other defaults on purpose: a replica serves its old data until it has loaded the new data, compaction is early, and the
+     * data are in huge pages.
+     */
     private static final String[] OF_OUR_OWN = {"--repl-diskless-load", "swapdb", "--active-defrag-ignore-bytes", "4mb",
-        "--active-defrag-threshold-lower", "3", "--active-defrag-threshold-upper", "5"};
+        "--active-defrag-threshold-lower", "3", "--active-defrag-threshold-upper", "5", "--disable-thp", "no"};
 
     @TempDir
     private Path folder;

@@ -69,9 +69,10 @@ final class HugePageGaps {
         use(area, true);
     }
 
-    /** Gives small pages to the area of a page. */
-    void forbidHugePages(int page) {
+    /** Gives small pages to the area of a gap, before the gap is given back. */
+    void useSmallPages(int page, int pages) {
         use(page >>> areaLog, false);
+        memory.splitHugePage((long) page << PageTable.PAGE_LOG, (long) pages << PageTable.PAGE_LOG);
     }
 
     private void use(long area, boolean huge) {

@@ -50,6 +50,9 @@ public final class NativeMemory implements AutoCloseable {
             // The first data comes into small pages: a node without keys would otherwise take 2 MB for a few records.
             long smallBytes = tableBytes + HUGE_PAGE;
             system.useHugePages(base + smallBytes, bytes - smallBytes, true);
+        } else {
+            // Linux may be set to use huge pages without being asked.
+            system.useHugePages(base, bytes, false);
         }
     }
 
@@ -116,6 +119,13 @@ public final class NativeMemory implements AutoCloseable {
     void useHugePages(long offset, long bytes, boolean huge) {
         if (options.hugePages()) {
             system.useHugePages(segment.address() + offset, Math.min(bytes, size() - offset), huge);
+        }
+    }
+
+    /** Splits the huge page around some pages whose content is no longer needed, unless the region has no huge pages. */
+    void splitHugePage(long offset, long bytes) {
+        if (options.hugePages()) {
+            system.splitHugePage(segment.address() + offset, bytes);
         }
     }
 

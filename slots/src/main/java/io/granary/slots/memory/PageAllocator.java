@@ -18,8 +18,8 @@ final class PageAllocator {
     private static final int TOLERATED_PAGES = (16 << 20) / PageTable.PAGE_BYTES;
 
     /**
-     * A piece that is given back is a whole huge page, if the longest run has one. If only a part of a huge page is given back, the
-     * operating system replaces it with small pages ({@link HugePageGaps}).
+     * A piece that is given back is a whole huge page, if the longest run has one. If only a part of a huge page is given back, it
+     * is split into small pages first ({@link HugePageGaps}).
      */
     private static final int TRIM_PAGES = (2 << 20) / PageTable.PAGE_BYTES;
 
@@ -191,7 +191,7 @@ final class PageAllocator {
         }
         boolean leavesGap = pages < TRIM_PAGES;
         if (leavesGap) {
-            gaps.forbidHugePages(page);
+            gaps.useSmallPages(page, pages);
         }
         memory.decommit((long) page << PageTable.PAGE_LOG, (long) pages << PageTable.PAGE_LOG);
         lock.lock();

@@ -18,6 +18,7 @@ final class SystemMemory {
     private static final int MAP_ANONYMOUS_MACOS = 0x1000;
     private static final int MAP_NORESERVE_MACOS = 0x40;
     private static final long MADV_DONTNEED_LINUX = 4;
+    private static final long MADV_FREE_LINUX = 8;
     private static final long MADV_HUGEPAGE_LINUX = 14;
     private static final long MADV_NOHUGEPAGE_LINUX = 15;
     private static final long MAP_FAILED = -1;
@@ -104,8 +105,20 @@ final class SystemMemory {
 
     /** Asks for huge pages, or forbids them. An operating system without them uses small pages. */
     void useHugePages(long address, long bytes, boolean huge) {
+        advise(address, bytes, huge ? MADV_HUGEPAGE_LINUX : MADV_NOHUGEPAGE_LINUX);
+    }
+
+    /**
+     * Splits the huge page of which some pages are about to be given back. Their content may be lost. {@link #decommit} alone would only unmap
+     * them: Linux would keep the whole huge page, and charge it to the container, until memory runs short. MADV_FREE splits it at once.
+     */
+    void splitHugePage(long address, long bytes) {
+        advise(address, bytes, MADV_FREE_LINUX);
+    }
+
+    /** An advice that the operating system may refuse. */
+    private void advise(long address, long bytes, long advice) {
         if (linux) {
-            long advice = huge ? MADV_HUGEPAGE_LINUX : MADV_NOHUGEPAGE_LINUX;
             try {
                 int ignored = (int) (long) madvise.invokeExact(address, bytes, advice, 0, 0, 0L);
             } catch (Throwable e) {

@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.tier.Seeds;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -75,6 +80,48 @@ class PageAllocatorTest {
             assertThat(huge.pages().allocate(1, PageTable.RUN, false)).isEqualTo(gap).isGreaterThan(before);
             assertThat(huge.trim()).isTrue();
             assertThat(flags(address).contains("hg")).isEqualTo(systemHasHugePages);
+        }
+    }
+
+    /** Linux would keep the whole huge page, although it no longer counts the gap as memory of the process. */
+    @Test
+    @Tag("system")
+    void aHugePageIsSplitWhenAPartOfItIsGivenBack() throws IOException {
+        try (NativeMemory huge = NativeMemory.reserve(1L << 30, MemoryOptions.DEFAULT)) {
+            huge.pages().allocate(3 * HUGE_PAGE / 2 / PageTable.PAGE_BYTES, PageTable.RUN, false);
+            int gap = huge.pages().allocate(1, PageTable.RUN, false);
+            MemorySegment neighbour = huge.segment().asSlice((long) (gap - 1) * PageTable.PAGE_BYTES, PageTable.PAGE_BYTES).fill((byte) 7);
+            System.out.println("The system has given a huge page: " + isInHugePage(neighbour.address()));
+            huge.pages().free(gap);
+
+            assertThat(huge.pages().trim()).isTrue();
+
+            assertThat(isInHugePage(neighbour.address())).isFalse();
+            assertThat(neighbour.toArray(ValueLayout.JAVA_BYTE)).containsOnly(7);
+        }
+    }
+
+    @Test
+    void aRegionWithSmallPagesForbidsHugeOnes() throws IOException {
+        try (NativeMemory huge = NativeMemory.reserve(1L << 30, MemoryOptions.DEFAULT);
+                NativeMemory small = NativeMemory.reserve(1L << 30, MemoryOptions.SMALL_PAGES)) {
+            boolean systemHasHugePages = flags(huge.segment().address() + huge.size() / 2).contains("hg");
+            assertThat(flags(small.segment().address() + small.size() / 2).contains("nh")).isEqualTo(systemHasHugePages);
+        }
+    }
+
+    /** Whether the memory at an address is a part of a huge page (Documentation/admin-guide/mm/pagemap.rst of Linux). Needs root. */
+    private static boolean isInHugePage(long address) throws IOException {
+        long frame = word("/proc/self/pagemap", address / new SystemMemory().pageBytes()) & (1L << 55) - 1;
+        assertThat(frame).as("the number of the page frame, which only root sees").isPositive();
+        return (word("/proc/kpageflags", frame) & 1L << 22) != 0;
+    }
+
+    private static long word(String file, long index) throws IOException {
+        try (FileChannel channel = FileChannel.open(Path.of(file))) {
+            ByteBuffer word = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder());
+            channel.read(word, index * Long.BYTES);
+            return word.getLong(0);
         }
     }
 
