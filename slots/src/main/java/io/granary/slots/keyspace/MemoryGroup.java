@@ -1,5 +1,6 @@
 package io.granary.slots.keyspace;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,5 +27,11 @@ public record MemoryGroup(
     /** The policy of the group on a node with this {@code maxmemory-policy}. */
     public EvictionPolicy policy(EvictionPolicy ofNode) {
         return policy == null ? ofNode : policy;
+    }
+
+    /** Whether a key matches this group; it belongs to the first one that it matches. For tools: commands use a {@link GroupMatcher}. */
+    public boolean contains(int selected, byte[] key) {
+        String text = new String(key, StandardCharsets.ISO_8859_1);
+        return !name.equals(DEFAULT) && (database < 0 || database == selected) && (prefixes.isEmpty() || prefixes.stream().anyMatch(text::startsWith));
     }
 }

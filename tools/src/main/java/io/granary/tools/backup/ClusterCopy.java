@@ -1,8 +1,10 @@
 package io.granary.tools.backup;
 
+import io.granary.node.shared.SavedState;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Deadline;
+import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -48,15 +50,22 @@ public final class ClusterCopy {
      * @param problems gets what the new cluster refuses
      */
     public long write(Survey target, Access access, Supplier<Deadline> patience, Consumer<String> problems) throws IOException {
-        SharedRestoration shared = new SharedRestoration(new Backup(folder).shared(), true);
-        Restoration restoration = new Restoration(target, access, KeyChoice.ALL, PresentKeys.REPLACED);
-        restoration.run(new Backup(folder).parts());
+        SavedState saved = new Backup(folder).shared();
+        List<Backup.Part> parts = new Backup(folder).parts();
+        SharedRestoration shared = new SharedRestoration(saved, true, KeyChoice.SAME_PLACE);
+        MemoryCheck memory = MemoryCheck.of(target, target.primaries(), access,
+                "The new cluster runs, and " + target.command("restore", folder + " --replace --ignore-maxmemory") + " lets it evict keys");
+        Restoration restoration = new Restoration(target, access, KeyChoice.ALL, PresentKeys.REPLACED, memory);
+        restoration.requireRoom(parts, saved);
+        restoration.run(parts);
+        restoration.closedServers().forEach(problems);
         restoration.refusedKeys().forEach(problems);
         restoration.losses().forEach(problems);
         Arrival arrival = new Arrival(access, patience.get());
         shared.run(target, access, arrival);
         shared.problems().forEach(problems);
         arrival.awaitKeys(target).forEach(problems);
+        memory.requireNoEvictions();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
             for (Path file : files) {
                 Files.delete(file);

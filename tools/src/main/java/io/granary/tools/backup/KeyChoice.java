@@ -1,5 +1,6 @@
 package io.granary.tools.backup;
 
+import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Glob;
 import io.granary.slots.keyspace.ReservedKeys;
@@ -66,8 +67,23 @@ public record KeyChoice(SlotSet slots, Glob pattern, String prefix, int standalo
     }
 
     /** A cluster that followed another server when the backup was made has notes of its progress, which no other cluster can use. */
-    boolean contains(int slot, byte[] key) {
-        return slots.contains(slot) && !ReservedKeys.isOfFollowing(MemorySegment.ofArray(key), 0, key.length) && (pattern.matchesEverything() || pattern.matches(key, key.length));
+    boolean contains(int database, byte[] key) {
+        return slots.contains(slot(database, key)) && !ReservedKeys.isOfFollowing(MemorySegment.ofArray(key), 0, key.length)
+                && (pattern.matchesEverything() || pattern.matches(key, key.length));
+    }
+
+    /** @param database its number in RDBs */
+    static int slot(int database, byte[] key) {
+        return StandaloneDatabases.isInFile(database) ? StandaloneDatabases.slotOf(StandaloneDatabases.fromFile(database)) : Slot.of(key);
+    }
+
+    /** The number with which clients select a database that has this number in RDBs. */
+    static int forClients(int database) {
+        if (!StandaloneDatabases.isInFile(database)) {
+            return database;
+        }
+        int index = StandaloneDatabases.fromFile(database);
+        return index - StandaloneDatabases.firstOfServer(StandaloneDatabases.serverOf(index));
     }
 
     byte[] renamed(byte[] key) {

@@ -3,12 +3,12 @@ package io.granary.tools.backup;
 import io.granary.persistence.rdb.LimitField;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbVisitor;
-import io.granary.slots.Slot;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.StopSign;
 import java.io.IOException;
@@ -26,16 +26,23 @@ final class KeySender implements RdbVisitor, AutoCloseable {
     /** The node and the database that receive a key. */
     private record Destination(NodeReport owner, int database) {}
 
+    /** Ends the reading of a file because another one has failed. It is no reason to tell the operator. */
+    static final class GivenUp extends IOException {
+        private static final long serialVersionUID = 1;
+    }
+
     private final NodeReport[] owners;
     private final KeyChoice choice;
     private final LibraryLoader libraries;
     private final Access access;
     private final PresentKeys present;
     private final Refusals refusals;
+    private final MemoryCheck memory;
     private final StopSign stop;
     private final LongConsumer sent;
     private final Map<Destination, Outbox> outboxes = new LinkedHashMap<>();
     private final Set<Destination> missing = new HashSet<>();
+    private final Set<Integer> standaloneServers = new HashSet<>();
     private final long nowMs = System.currentTimeMillis();
     private long expired;
     /** The name in the RDB of the key that was read last; null if it is not restored. */
@@ -48,13 +55,14 @@ final class KeySender implements RdbVisitor, AutoCloseable {
      */
     KeySender(
             NodeReport[] owners, KeyChoice choice, LibraryLoader libraries, Access access, PresentKeys present,
-            Refusals refusals, StopSign stop, LongConsumer sent) {
+            Refusals refusals, MemoryCheck memory, StopSign stop, LongConsumer sent) {
         this.libraries = libraries;
         this.owners = owners;
         this.choice = choice;
         this.access = access;
         this.present = present;
         this.refusals = refusals;
+        this.memory = memory;
         this.stop = stop;
         this.sent = sent;
     }
@@ -63,10 +71,10 @@ final class KeySender implements RdbVisitor, AutoCloseable {
     public void value(RdbEntry entry) throws IOException {
         latest = null;
         if (stop.isSet()) {
-            throw new IOException("given up, because another file could not be restored");
+            throw new GivenUp();
         }
         byte[] former = entry.key().toArray();
-        if (!choice.contains(slot(entry.database(), former), former)) {
+        if (!choice.contains(entry.database(), former)) {
             return;
         }
         if (entry.expiryMs() != RdbEntry.NONE && entry.expiryMs() <= nowMs) {
@@ -109,11 +117,6 @@ final class KeySender implements RdbVisitor, AutoCloseable {
         }
     }
 
-    private static int slot(int database, byte[] key) {
-        return StandaloneDatabases.isInFile(database)
-                ? StandaloneDatabases.slotOf(StandaloneDatabases.fromFile(database)) : Slot.of(key);
-    }
-
     @Override
     public void function(NativeBytes code) throws IOException {
         if (choice.includesFunctions()) {
@@ -123,12 +126,12 @@ final class KeySender implements RdbVisitor, AutoCloseable {
 
     /** Returns null if the owner of the key does not have the database. */
     private @Nullable Outbox outbox(int database, byte[] key) throws IOException {
-        Destination destination = new Destination(owners[slot(database, key)], database);
+        Destination destination = new Destination(owners[KeyChoice.slot(database, key)], database);
         Outbox outbox = outboxes.get(destination);
         if (outbox == null && !missing.contains(destination)) {
             Connection connection = Connection.open(destination.owner().address(), access);
             if (select(connection, destination)) {
-                outbox = new Outbox(connection, destination.owner(), present, refusals);
+                outbox = new Outbox(connection, destination.owner(), KeyChoice.forClients(database), present, refusals, memory);
                 outboxes.put(destination, outbox);
             } else {
                 missing.add(destination);
@@ -140,15 +143,15 @@ final class KeySender implements RdbVisitor, AutoCloseable {
 
     private boolean select(Connection connection, Destination destination) throws IOException {
         if (StandaloneDatabases.isInFile(destination.database())) {
-            int database = StandaloneDatabases.fromFile(destination.database());
-            int server = StandaloneDatabases.serverOf(database);
+            int server = StandaloneDatabases.serverOf(StandaloneDatabases.fromFile(destination.database()));
             try {
                 connection.useStandaloneServer(server, access);
-                connection.call("SELECT", database - StandaloneDatabases.firstOfServer(server));
+                connection.call("SELECT", KeyChoice.forClients(destination.database()));
             } catch (ErrorReply refused) {
                 throw new IOException("the backup has keys of a standalone server, and node " + destination.owner().address()
                         + " does not serve it: " + refused.getMessage(), refused);
             }
+            standaloneServers.add(server);
             return true;
         }
         try {
@@ -167,6 +170,11 @@ final class KeySender implements RdbVisitor, AutoCloseable {
         for (Outbox outbox : outboxes.values()) {
             sent.accept(outbox.send());
         }
+    }
+
+    /** The standalone servers that have got keys, counted from 0. */
+    Set<Integer> standaloneServers() {
+        return standaloneServers;
     }
 
     long expired() {

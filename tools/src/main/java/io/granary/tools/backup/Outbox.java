@@ -11,7 +11,10 @@ import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
+import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.cluster.Demand;
+import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -39,11 +42,15 @@ final class Outbox implements AutoCloseable {
     private record Note(byte[] key, Object[] command) {}
 
     private final Connection connection;
+    private final Address address;
+    private final int database;
     private final boolean granary;
     /** Whether the node runs Valkey 9 or later. */
     private final boolean valkey9;
     private final PresentKeys present;
     private final Refusals refusals;
+    private final MemoryCheck memory;
+    private Demand demand;
     private final List<Object[]> values = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
     /** The keys that the node has refused since the last batch began. */
@@ -55,12 +62,16 @@ final class Outbox implements AutoCloseable {
     private long bulkBytesMax;
 
     /** @param connection to the node, which has selected the database */
-    Outbox(Connection connection, NodeReport node, PresentKeys present, Refusals refusals) {
+    Outbox(Connection connection, NodeReport node, int database, PresentKeys present, Refusals refusals, MemoryCheck memory) {
         this.connection = connection;
+        address = node.address();
+        this.database = database;
         granary = node.isGranary();
         valkey9 = node.version().matches("valkey (9|\\d{2,})\\..*");
         this.present = present;
         this.refusals = refusals;
+        this.memory = memory;
+        demand = memory.newDemand();
     }
 
     void add(byte[] key, RdbEntry entry) throws IOException {
@@ -75,6 +86,7 @@ final class Outbox implements AutoCloseable {
             return;
         }
         values.add(restore(key, payload, entry));
+        demand.add(address, database, key, KeyCensus.bytes(key, entry));
         if (entry.isBlessed()) {
             notes.add(new Note(key, new Object[] {"BLESS", "SET", key, "NO-EVICT"}));
         }
@@ -136,6 +148,8 @@ final class Outbox implements AutoCloseable {
      * @throws IOException if the node refuses a key for a reason that may apply to the others, too
      */
     int send() throws IOException {
+        memory.requireRoom(demand, address, connection);
+        demand = memory.newDemand();
         List<Frame> replies = connection.callAll(values);
         int taken = 0;
         for (int i = 0; i < replies.size(); i++) {

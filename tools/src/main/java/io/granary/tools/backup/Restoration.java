@@ -1,10 +1,13 @@
 package io.granary.tools.backup;
 
+import io.granary.node.shared.SavedState;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
+import io.granary.tools.cluster.Demand;
+import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.StopSign;
 import io.granary.tools.cluster.Survey;
@@ -17,7 +20,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -28,9 +33,12 @@ public final class Restoration {
 
     /** The owner of each slot. */
     private final NodeReport[] owners = new NodeReport[Slot.COUNT];
+    private final Survey survey;
     private final Access access;
     private final KeyChoice choice;
     private final PresentKeys present;
+    private final MemoryCheck memory;
+    private final Set<Integer> standaloneServers = new ConcurrentSkipListSet<>();
     private final AtomicLong keys = new AtomicLong();
     private final AtomicLong expired = new AtomicLong();
     private final LibraryLoader libraries;
@@ -42,12 +50,30 @@ public final class Restoration {
     /**
      * @param present what becomes of keys that the cluster has already
      */
-    public Restoration(Survey survey, Access access, KeyChoice choice, PresentKeys present) {
+    public Restoration(Survey survey, Access access, KeyChoice choice, PresentKeys present, MemoryCheck memory) {
+        this.survey = survey;
+        this.memory = memory;
         this.access = access;
         this.choice = choice;
         this.present = present;
         this.libraries = new LibraryLoader(survey.primaries(), access, present);
         survey.primaries().forEach(primary -> primary.slots().forEach(slot -> owners[slot] = primary));
+    }
+
+    /**
+     * Requires that the chosen keys fit into the memory of their owners. If an owner has a limit, this method reads all files.
+     *
+     * @param shared the settings that the cluster gets after the keys
+     */
+    public void requireRoom(List<Backup.Part> parts, SavedState shared) throws IOException {
+        memory.expectGroups(shared.settings().getOrDefault("memory-group", ""));
+        if (memory.applies()) {
+            Demand demand = memory.newDemand();
+            for (Backup.Part part : parts) {
+                read(part.file(), reader -> reader.read(new KeyCensus(owners, choice.within(part.slots()), demand)));
+            }
+            memory.requireRoom(demand, present != PresentKeys.REFUSED);
+        }
     }
 
     /**
@@ -94,17 +120,31 @@ public final class Restoration {
         bytesInAll = bytes;
     }
 
-    private void read(Path file, KeyChoice chosen, PresentKeys others) throws IOException {
+    private interface Reading {
+        void with(RdbReader reader) throws IOException;
+    }
+
+    private static void read(Path file, Reading reading) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
-                RdbReader reader = new RdbReader(channel, channel.size(), true, Integer.MAX_VALUE);
-                KeySender sender = new KeySender(
-                        owners, chosen, libraries, access, others, refusals, stop, sent -> written(file, reader, sent))) {
-            reader.read(sender);
-            sender.flush();
-            expired.addAndGet(sender.expired());
+                RdbReader reader = new RdbReader(channel, channel.size(), true, Integer.MAX_VALUE)) {
+            reading.with(reader);
         } catch (RdbException refused) {
             throw new IOException(file.getFileName() + ": " + refused.getMessage(), refused);
         }
+    }
+
+    private void read(Path file, KeyChoice chosen, PresentKeys others) throws IOException {
+        read(file, reader -> {
+            try (KeySender sender = new KeySender(
+                    owners, chosen, libraries, access, others, refusals, memory, stop, sent -> written(file, reader, sent))) {
+                reader.read(sender);
+                sender.flush();
+                expired.addAndGet(sender.expired());
+                standaloneServers.addAll(sender.standaloneServers());
+            } catch (KeySender.GivenUp _) {
+                // the task that has failed throws the reason
+            }
+        });
     }
 
     private void written(Path file, RdbReader reader, long someKeys) {
@@ -141,6 +181,11 @@ public final class Restoration {
     /** What else the cluster has not taken: texts for people. */
     public List<String> losses() {
         return refusals.losses();
+    }
+
+    /** A text for each standalone server that has got keys, but has no port for its clients. */
+    public List<String> closedServers() {
+        return standaloneServers.stream().flatMap(server -> ClosedServer.in(survey, server).stream()).toList();
     }
 
     /** Libraries of functions that were loaded. */

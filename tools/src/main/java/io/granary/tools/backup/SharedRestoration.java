@@ -4,6 +4,7 @@ import io.granary.node.acl.Users;
 import io.granary.node.shared.SavedState;
 import io.granary.node.shared.SharedValue;
 import io.granary.resp.Frame;
+import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -37,6 +38,7 @@ public final class SharedRestoration {
 
     private final SavedState saved;
     private final boolean replace;
+    private final int standaloneServer;
     private final Set<String> users = new HashSet<>();
     private final Set<String> settings = new TreeSet<>();
     private final List<String> restored = new ArrayList<>();
@@ -44,8 +46,12 @@ public final class SharedRestoration {
     private final List<String> logins = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
 
-    /** @param replace whether to replace users and settings of the cluster */
-    public SharedRestoration(SavedState saved, boolean replace) {
+    /**
+     * @param replace whether to replace users and settings of the cluster
+     * @param standaloneServer {@link KeyChoice#standaloneServer}: the indexes go where their documents have gone
+     */
+    public SharedRestoration(SavedState saved, boolean replace, int standaloneServer) {
+        this.standaloneServer = standaloneServer;
         this.saved = saved;
         this.replace = replace;
     }
@@ -54,7 +60,7 @@ public final class SharedRestoration {
     public void run(Survey cluster, Access access, Arrival arrival) throws IOException {
         List<Address> nodes = cluster.answering().stream().map(NodeReport::address).toList();
         if (!(saved.indexes().isEmpty() && saved.dictionaries().isEmpty() || nodes.isEmpty())) {
-            restoreIndexes(nodes.getFirst(), access);
+            restoreIndexes(cluster, access);
         }
         SharedReading reading = SharedReading.of(nodes, access);
         SavedState known = reading.state();
@@ -84,9 +90,16 @@ public final class SharedRestoration {
         }
     }
 
-    /** The nodes share these indexes in any case, and fill them from their keys. */
-    private void restoreIndexes(Address node, Access access) throws IOException {
-        try (Connection connection = Connection.open(node, access)) {
+    /** The nodes share the indexes of the cluster in any case, and fill them from their keys. A standalone server has its own. */
+    private void restoreIndexes(Survey cluster, Access access) throws IOException {
+        boolean standalone = standaloneServer != KeyChoice.SAME_PLACE;
+        NodeReport node = cluster.answering().stream()
+                .filter(each -> !standalone || each.slots().contains(StandaloneDatabases.slotOfServer(standaloneServer))).findFirst()
+                .orElseThrow(() -> new IOException("the owner of the standalone server does not answer"));
+        try (Connection connection = Connection.open(node.address(), access)) {
+            if (standalone) {
+                connection.useStandaloneServer(standaloneServer, access);
+            }
             Set<String> there = new HashSet<>();
             connection.call("FT._LIST").items().forEach(name -> there.add(name.text()));
             for (Map.Entry<String, List<String>> index : saved.indexes().entrySet()) {

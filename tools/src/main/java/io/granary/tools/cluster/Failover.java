@@ -19,6 +19,7 @@ public final class Failover {
 
     private final Survey survey;
     private final Access access;
+    private final boolean ignoresMemory;
 
     /** How much agreement a failover needs: the options of CLUSTER FAILOVER. */
     public enum Manner {
@@ -39,6 +40,12 @@ public final class Failover {
     public record Outcome(NodeReport former, NodeReport successor, double seconds) {}
 
     public Failover(Survey survey, Access access) {
+        this(survey, access, false);
+    }
+
+    /** @param ignoresMemory whether to promote a replica that is too small for its data */
+    public Failover(Survey survey, Access access, boolean ignoresMemory) {
+        this.ignoresMemory = ignoresMemory;
         this.survey = survey;
         this.access = access;
     }
@@ -50,13 +57,25 @@ public final class Failover {
         }
         return survey.replicasOf(node).stream()
                 .filter(replica -> replica.inStep() || manner != Manner.HAND_OVER).filter(suits)
-                .max(Comparator.comparingLong(replica -> replica.info().number("slave_repl_offset")));
+                // after a hand-over, each replica has all data
+                .max(Comparator.comparing((NodeReport replica) -> manner == Manner.HAND_OVER && lackOfRoom(replica, manner).isEmpty())
+                        .thenComparingLong(replica -> replica.info().number("slave_repl_offset")));
+    }
+
+    /** Why a replica is too small for the data of its shard; empty if it is not. If the primary may be down, refused writes are no reason. */
+    public Optional<String> lackOfRoom(NodeReport replica, Manner manner) {
+        return ignoresMemory ? Optional.empty() : survey.find(replica.self().primaryId())
+                .flatMap(primary -> MemoryLimit.lackAsPrimary(replica, primary, manner != Manner.HAND_OVER, survey));
     }
 
     /** Runs a failover. Returns empty if it did not complete before the deadline. */
     public Optional<Outcome> run(NodeReport replica, Manner manner, Deadline deadline) throws IOException {
         NodeReport former = survey.find(replica.self().primaryId())
                 .orElseThrow(() -> new IOException(replica.address() + " has no primary that is known"));
+        Optional<String> lack = lackOfRoom(replica, manner);
+        if (lack.isPresent()) {
+            throw new IOException(lack.get());
+        }
         long begun = System.nanoTime();
         long[] ordered = {begun - AGAIN_AFTER_NS};
         boolean done = deadline.await(() -> {

@@ -45,6 +45,9 @@ final class FailoverCommand implements Callable<Integer> {
     private @Nullable String hostName;
 
     @Mixin
+    private MemoryOption limits = new MemoryOption();
+
+    @Mixin
     private ClusterOptions options = new ClusterOptions();
 
     /** The options that skip the consent of the primary, or of all other nodes. */
@@ -66,10 +69,14 @@ final class FailoverCommand implements Callable<Integer> {
         boolean named = words.size() == 2
                 || !words.isEmpty() && !options.nodeGiven() && Words.isAddress(words.getFirst());
         Survey survey = options.cluster(named ? words.subList(0, 1) : List.of());
-        Failover failover = new Failover(survey, options.access());
+        Failover failover = new Failover(survey, options.access(), limits.isIgnored());
         List<NodeReport> replicas = hostName == null
                 ? List.of(replicaFor(options.node(survey, words.getLast()), failover))
                 : successorsOn(Host.named(hostName), survey, failover);
+        List<String> lacks = replicas.stream().flatMap(replica -> failover.lackOfRoom(replica, manner()).stream()).toList();
+        if (!lacks.isEmpty()) {
+            throw new IOException("a replica is too small; nothing was changed. " + MemoryOption.ALTERNATIVE + "\n" + String.join("\n", lacks));
+        }
         Deadline deadline = options.deadline();
         List<Map<String, Object>> facts = new ArrayList<>();
         boolean ok = true;

@@ -3,6 +3,7 @@ package io.granary.tools.granary;
 import io.granary.node.tls.TlsClient;
 import io.granary.slots.Slot;
 import io.granary.slots.keyspace.StandaloneDatabases;
+import io.granary.tools.backup.ClosedServer;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -119,6 +120,9 @@ final class FollowCommand implements Callable<Integer> {
             try (Follower follower = new Follower(survey, options.access())) {
                 tell(follower.check(order, upstream.addresses(), options.patientAccess()), facts);
             }
+            if (standaloneServer > 0) {
+                ClosedServer.in(survey, standaloneServer - 1).ifPresent(options.screen()::warn);
+            }
             Room room = Room.of(upstream, survey, standaloneServer);
             tell(room, facts);
             facts.put("examinedKeys", check.examinedKeys());
@@ -168,7 +172,7 @@ final class FollowCommand implements Callable<Integer> {
                 ? "the cluster has no maxmemory" : "maxmemory of the cluster leaves room for " + Table.size(room.freeBytes().getAsLong()));
     }
 
-    /** Only a warning, because Granary may need less memory than the old server. */
+    /** Only a warning: Granary may need less memory than the old server, and a node that follows waits for room instead of evicting keys. */
     private void tell(Room room, Map<String, Object> facts) {
         facts.put("dataBytes", room.dataBytes());
         room.freeBytes().ifPresent(bytes -> facts.put("freeBytes", bytes));

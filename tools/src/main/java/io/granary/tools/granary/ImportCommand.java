@@ -1,11 +1,13 @@
 package io.granary.tools.granary;
 
 import io.granary.slots.Slot;
+import io.granary.tools.backup.ClosedServer;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.RedisUri;
 import io.granary.tools.cluster.ClusterUnhealthy;
+import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.granary.ProgressLine.Amount;
 import io.granary.tools.granary.ProgressLine.Work;
@@ -75,6 +77,9 @@ final class ImportCommand implements Callable<Integer> {
     private int standaloneServer;
 
     @Mixin
+    private MemoryOption limits = new MemoryOption();
+
+    @Mixin
     private ClusterOptions options = new ClusterOptions();
 
     @Override
@@ -92,10 +97,15 @@ final class ImportCommand implements Callable<Integer> {
         }
         Importing.Style style = new Importing.Style(
                 copy, replace, pipeline, standaloneServer == 0 ? Importing.TO_CLUSTER : standaloneServer - 1);
+        MemoryCheck memory = limits.check(survey, options);
         try (Importing importing = new Importing(
-                source, sourceAccess, survey, options.access().waiting(migrateTimeoutMs + PATIENCE_MS), style)) {
+                source, sourceAccess, survey, options.access().waiting(migrateTimeoutMs + PATIENCE_MS), style, memory)) {
             if (importing.info().text("cluster_enabled").equals("1")) {
                 throw new IOException(source + " is a node of a cluster; import takes from a server without cluster mode");
+            }
+            importing.requireRoom();
+            if (standaloneServer > 0) {
+                ClosedServer.in(survey, standaloneServer - 1).ifPresent(options.screen()::warn);
             }
             importing.warnings().forEach(options.screen()::warn);
             List<String> libraries = importing.copyFunctions(options.screen()::warn);
@@ -112,7 +122,8 @@ final class ImportCommand implements Callable<Integer> {
                     + (copy && !replace ? ", with --replace if clients have changed keys in the cluster since" : ""))) {
                 keys = importing.run(done::set, options.screen()::warn);
             }
-            tell(source, keys, libraries, indexes, importing.refusals().values() + importing.withoutDatabase());
+            boolean kept = limits.tellEvictions(memory, options.screen());
+            tell(source, keys, libraries, indexes, importing.refusals().values() + importing.withoutDatabase(), kept);
             importing.refusals().losses().forEach(options.screen()::warn);
             if (importing.refusals().values() > 0) {
                 throw new IOException(Table.counted(importing.refusals().values(), "key is", "keys are") + " still only at " + source + ": "
@@ -122,7 +133,7 @@ final class ImportCommand implements Callable<Integer> {
                 throw new IOException(Table.counted(importing.withoutDatabase(), "key is", "keys are") + " still only at " + source
                         + ", because the cluster does not have their databases");
             }
-            return ExitCode.OK;
+            return kept ? ExitCode.OK : ExitCode.FAILED;
         } catch (ErrorReply refused) {
             throw SourceLogin.refused(source, refused);
         } catch (ConnectException e) {
@@ -130,10 +141,10 @@ final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private void tell(Address source, long keys, List<String> libraries, List<String> indexes, long refused) {
+    private void tell(Address source, long keys, List<String> libraries, List<String> indexes, long refused, boolean kept) {
         Screen screen = options.screen();
         Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", refused == 0);
+        facts.put("ok", refused == 0 && kept);
         facts.put("from", source.toString());
         facts.put("keys", keys);
         facts.put("copied", copy);

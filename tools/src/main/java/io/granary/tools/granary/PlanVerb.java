@@ -3,7 +3,9 @@ package io.granary.tools.granary;
 import io.granary.slots.Slot;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
+import io.granary.tools.cluster.Demand;
 import io.granary.tools.cluster.KeysRejectedException;
+import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.granary.ProgressLine.Amount;
@@ -20,7 +22,6 @@ import io.granary.tools.plan.Plan;
 import io.granary.tools.plan.PlanFile;
 import io.granary.tools.plan.SlotCosts;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -31,10 +32,6 @@ final class PlanVerb {
 
     private static final int AGREEMENT_MS_MAX = 10_000;
     private static final String GO_ON = "the same command goes on with it";
-    /** The share of {@code maxmemory} that a target may use after a plan. A node itself ends a move a little above this. */
-    private static final double FULL = 0.95;
-    private static final long MB = 1024 * 1024;
-
     private final ClusterOptions options;
     private final MoveStyle style;
     private final Screen screen;
@@ -97,27 +94,21 @@ final class PlanVerb {
 
     /** Requires that each target has room for the keys that it gets. Keys that it gives away do not count, because they may leave later. */
     void requireRoom(Survey survey, Plan plan) throws IOException {
-        List<NodeReport> limited = survey.primaries().stream()
-                .filter(node -> node.maxMemory() > 0 && plan.moves().stream().anyMatch(move -> move.target().equals(node.id()))).toList();
-        if (limited.isEmpty()) {
-            return;
-        }
-        SlotCosts bytes = census(survey, plan, Measure.MEMORY);
-        List<String> lacks = new ArrayList<>();
-        for (NodeReport target : limited) {
-            long arriving = plan.moves().stream().filter(move -> move.target().equals(target.id()))
-                    .mapToLong(move -> bytes.sum(move.ranges())).sum();
-            double needed = (target.limitedBytes() + arriving) / FULL;
-            if (arriving > 0 && needed > target.maxMemory()) {
-                String raise = "CONFIG SET maxmemory " + (long) Math.ceil(needed / FULL / MB) + "mb --only-node " + target.address();
-                lacks.add(target.address() + " uses " + Table.size(target.limitedBytes()) + " and would get " + Table.size(arriving)
-                        + ", but its maxmemory is " + Table.size(target.maxMemory())
-                        + ". Give it fewer slots, or, if its machine has free memory, run " + survey.command("call", raise));
+        MemoryCheck memory = memoryCheck(survey, plan);
+        if (memory.applies()) {
+            SlotCosts bytes = census(survey, plan, Measure.MEMORY);
+            Demand demand = memory.newDemand();
+            for (Move move : plan.moves()) {
+                demand.addSlots(survey.find(move.source()).orElseThrow(), survey.find(move.target()).orElseThrow(), bytes.sum(move.ranges()));
             }
+            memory.requireRoom(demand, false);
         }
-        if (!lacks.isEmpty()) {
-            throw new IOException("the keys do not fit into the memory of their targets; nothing was changed\n" + String.join("\n", lacks));
-        }
+    }
+
+    private MemoryCheck memoryCheck(Survey survey, Plan plan) throws IOException {
+        List<NodeReport> targets = survey.primaries().stream()
+                .filter(node -> plan.moves().stream().anyMatch(move -> move.target().equals(node.id()))).toList();
+        return MemoryCheck.of(survey, targets, options.access(), "Give these nodes fewer slots, or raise their limits");
     }
 
     /** The costs of the slots of all sources. */
@@ -198,6 +189,7 @@ final class PlanVerb {
     /** Moves the slots and shows the progress. Returns the result for programs. */
     private Map<String, Object> move(Survey survey, Plan plan) throws IOException {
         PlanRun run = new PlanRun(survey, plan, options.patientAccess(), style, census(survey, plan, Measure.KEYS));
+        MemoryCheck memory = memoryCheck(survey, plan);
         double seconds;
         try (ProgressLine line = new ProgressLine(screen, () -> work(run.progress()), GO_ON)) {
             run.run();
@@ -209,6 +201,7 @@ final class PlanVerb {
         }
         screen.say(String.format(Locale.ROOT, "%s: %,d slots with %,d keys in %.1f s", screen.good("Moved"),
                 plan.slotCount(), run.progress().keys(), seconds));
+        memory.requireNoEvictions();
         Map<String, Object> done = new LinkedHashMap<>();
         done.put("slots", plan.slotCount());
         done.put("keys", run.progress().keys());

@@ -11,6 +11,7 @@ import io.granary.tools.backup.PresentKeys;
 import io.granary.tools.backup.Restoration;
 import io.granary.tools.backup.RestoreMark;
 import io.granary.tools.backup.SharedRestoration;
+import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.StandaloneReport;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.continuous.ContinuousBackup;
@@ -25,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +56,7 @@ final class RestoreCommand implements Callable<Integer> {
      * @param folder where an interruption is noted
      * @param task describes it; only the same task can continue after an interruption
      */
-    private record Source(Path folder, String task, int files, SavedState shared, Writing writing) {}
+    private record Source(Path folder, String task, List<Backup.Part> parts, SavedState shared, Writing writing) {}
 
     @Parameters(arity = "1..*", paramLabel = "[HOST:PORT] FOLDER",
             description = {ClusterOptions.ANY_NODE, "then the folder of the backup, or RDB files of any server"})
@@ -84,6 +86,9 @@ final class RestoreCommand implements Callable<Integer> {
     private int standaloneServer;
 
     @Mixin
+    private MemoryOption limits = new MemoryOption();
+
+    @Mixin
     private ClusterOptions options = new ClusterOptions();
 
     @Override
@@ -104,13 +109,13 @@ final class RestoreCommand implements Callable<Integer> {
         if (!continuous) {
             List<Backup.Part> parts = new Backup(folder).parts();
             return restore(cluster, new Source(
-                    folder, task(), parts.size(), new Backup(folder).shared(), restoration -> restoration.run(parts)));
+                    folder, task(), parts, new Backup(folder).shared(), restoration -> restoration.run(parts)));
         }
         // early, because the calculation of a second takes some time
         Survey survey = new PlanVerb(options, MoveStyle.USUAL).soundCluster(cluster, true);
         RestoreMark mark = new RestoreMark(folder, task(), survey);
         if (!mark.isSet()) {
-            requireRoom(survey, mark);
+            requireEmpty(survey, mark);
         }
         try (PointInTime point = PointInTime.of(folder, Objects.requireNonNull(time))) {
             point.sharedDamage().forEach(damage -> options.screen().warn(damage + "; an older state takes its place"));
@@ -118,21 +123,22 @@ final class RestoreCommand implements Callable<Integer> {
                     : "; the data of a primary may be up to " + point.lateMs() + " ms younger"));
             List<Backup.Part> parts = point.parts();
             return restore(cluster, new Source(
-                    folder, task(), parts.size(), point.shared(), restoration -> restoration.run(parts)));
+                    folder, task(), parts, point.shared(), restoration -> restoration.run(parts)));
         }
     }
 
     /** Files without the list of nodes that a backup has, such as those of a server without cluster mode. */
     private Source files(List<Path> paths) throws IOException {
         StringBuilder task = new StringBuilder("files ");
+        List<Backup.Part> parts = new ArrayList<>();
         for (Path file : paths) {
             Usage.require(options.spec(), !Files.isDirectory(file), file + " is a folder; only several RDB files can be restored at once");
-            Backup.Part.checked(file, SlotSet.ALL, false);
+            parts.add(Backup.Part.checked(file, SlotSet.ALL, false));
             // a running server replaces its dump.rdb, and the new one must not continue the restoration of the old one
             task.append(file).append(" of ").append(Files.getLastModifiedTime(file)).append(' ');
         }
         Path folder = Objects.requireNonNullElse(paths.getFirst().toAbsolutePath().getParent(), Path.of("."));
-        return new Source(folder, task + task(), paths.size(), SavedState.EMPTY, restoration -> {
+        return new Source(folder, task + task(), parts, SavedState.EMPTY, restoration -> {
             try {
                 restoration.runInOrder(paths);
             } catch (KeyExistsException refused) {
@@ -155,14 +161,17 @@ final class RestoreCommand implements Callable<Integer> {
         if (continues) {
             options.screen().say("Continuing an interrupted restoration: keys that are there already stay as they are");
         } else {
-            requireRoom(survey, mark);
+            requireEmpty(survey, mark);
         }
         PresentKeys present = replace ? PresentKeys.REPLACED : continues ? PresentKeys.KEPT : PresentKeys.REFUSED;
         Leftovers leftovers = verb.leftovers(survey);
         verb.show(leftovers);
         KeyChoice choice = KeyChoice.of(slots, pattern, prefix).into(standaloneServer - 1);
         Survey settled = verb.settle(survey, leftovers);
-        Restoration restoration = new Restoration(settled, options.patientAccess(), choice, present);
+        SavedState shared = choice.includesSharedState() ? source.shared() : SavedState.EMPTY;
+        MemoryCheck memory = limits.check(settled, options);
+        Restoration restoration = new Restoration(settled, options.patientAccess(), choice, present, memory);
+        restoration.requireRoom(source.parts(), shared);
         mark.set();
         try (ProgressLine _ = new ProgressLine(options.screen(),
                 () -> new Work(restoration.share(), Amount.keys(restoration.keys())), "the same command continues")) {
@@ -171,22 +180,25 @@ final class RestoreCommand implements Callable<Integer> {
             mark.remove();
             throw refused;
         }
-        SharedRestoration others = new SharedRestoration(choice.includesSharedState() ? source.shared() : SavedState.EMPTY, replace);
+        SharedRestoration others = new SharedRestoration(shared, replace, choice.standaloneServer());
         Arrival arrival = new Arrival(options.access(), options.deadline());
         others.run(settled, options.patientAccess(), arrival);
         arrival.awaitKeys(settled).forEach(options.screen()::warn);
         // also after refusals: later, the cluster may have other data, which must not pass for the beginning of this restoration
         mark.remove();
-        tell(restoration, others, source.files());
+        tell(restoration, others, source.parts().size());
+        boolean kept = limits.tellEvictions(memory, options.screen());
+        List<String> closed = restoration.closedServers();
+        closed.forEach(problem -> options.screen().warn("granary: " + problem));
         if (restoration.refused() > 0) {
             throw new IOException(Table.counted(restoration.refused(), "key is", "keys are") + " not in the cluster: "
                     + String.join("; ", restoration.refusedKeys())
                     + ". When the cluster can take them, --replace with --match restores them alone");
         }
-        return ExitCode.OK;
+        return kept && closed.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
     }
 
-    private void requireRoom(Survey survey, RestoreMark mark) throws IOException {
+    private void requireEmpty(Survey survey, RestoreMark mark) throws IOException {
         if (replace || !prefix.isEmpty()) {
             return;
         }

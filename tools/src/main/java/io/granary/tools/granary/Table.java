@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.tools.cluster.ByteSize;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +12,6 @@ final class Table {
 
     private static final String GAP = "  ";
     private static final int LAST_COLUMN_LEAST = 8;
-    private static final String UNITS = "BKMGT";
 
     private final List<List<String>> rows;
 
@@ -98,12 +98,7 @@ final class Table {
 
     /** Bytes in the largest unit of which there is at least one, as in INFO: {@code 1.50M}. */
     static String size(long bytes) {
-        int unit = 0;
-        double count = bytes;
-        for (; count >= 1024 && unit < UNITS.length() - 1; unit++) {
-            count /= 1024;
-        }
-        return unit == 0 ? bytes + "B" : String.format(Locale.ROOT, "%.2f%c", count, UNITS.charAt(unit));
+        return ByteSize.text(bytes);
     }
 
     /** {@code 1 node}, {@code 1,200 nodes}. */

@@ -3,7 +3,9 @@ package io.granary.tools.granary;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Replies;
+import io.granary.tools.cluster.Demand;
 import io.granary.tools.cluster.Links;
+import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
@@ -13,6 +15,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -38,6 +41,9 @@ final class UndoCommand implements Callable<Integer> {
 
     @Option(names = {"--dry-run", "-n"}, description = "only show how many keys can come back")
     private boolean dryRun;
+
+    @Mixin
+    private MemoryOption limits = new MemoryOption();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -91,6 +97,9 @@ final class UndoCommand implements Callable<Integer> {
             if (dryRun) {
                 return tellDeleted(Stream.concat(before.stream(), spare.stream()).toList());
             }
+            Survey targets = primaries.isEmpty() ? Survey.withServers(seeds.addresses(), options.access()) : survey;
+            MemoryCheck memory = limits.check(targets, options);
+            requireRoom(memory, targets, Stream.concat(before.stream(), spare.stream()).toList(), links);
             Map<Address, Status> done = new LinkedHashMap<>();
             before.forEach(each -> done.put(each.node(), begin(each, links)));
             done.replaceAll((_, begun) -> end(begun, links));
@@ -101,8 +110,24 @@ final class UndoCommand implements Callable<Integer> {
                 done.merge(each.node(), sent, Status::then);
             }
             forgetCopies(done.values(), seeds.survey(options.access()), links);
-            return tell(List.copyOf(done.values()), survey.command("restore", "FOLDER"));
+            return tell(List.copyOf(done.values()), survey.command("restore", "FOLDER"), limits.tellEvictions(memory, options.screen()));
         }
+    }
+
+    /** Clients may have filled the memory again since the flush. The keys are taken to return to the shard that has kept them. */
+    private static void requireRoom(MemoryCheck memory, Survey survey, List<Status> keepers, Links links) throws IOException {
+        if (!memory.applies()) {
+            return;
+        }
+        Demand demand = memory.newDemand();
+        for (Status keeper : keepers) {
+            Optional<NodeReport> primary = survey.find(keeper.node())
+                    .flatMap(node -> node.isPrimary() ? Optional.of(node) : survey.find(node.self().primaryId()));
+            if (keeper.deleted() > 0 && primary.isPresent()) {
+                demand.add(primary.get().address(), Status.number(Replies.map(links.call(keeper.node(), "UNDO", "STATUS")), "deleted_bytes"));
+            }
+        }
+        memory.requireRoom(demand, false);
     }
 
     private static List<Status> ask(List<Address> nodes, Links links) {
@@ -204,13 +229,16 @@ final class UndoCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    /** @param restore the command that restores a backup */
-    private int tell(List<Status> statuses, String restore) {
+    /**
+     * @param restore the command that restores a backup
+     * @param kept false if the nodes have evicted keys meanwhile
+     */
+    private int tell(List<Status> statuses, String restore, boolean kept) {
         Screen screen = options.screen();
         long restored = statuses.stream().mapToLong(Status::restored).sum();
         long since = statuses.stream().mapToLong(Status::writtenSince).sum();
         long moved = statuses.stream().mapToLong(Status::inMovedSlots).sum();
-        boolean ok = moved == 0 && statuses.stream().allMatch(status -> status.problem().isEmpty());
+        boolean ok = kept && moved == 0 && statuses.stream().allMatch(status -> status.problem().isEmpty());
         screen.say(screen.strong(Table.counted(restored, "key is back", "keys are back")));
         if (restored + since + moved == 0 && ok) {
             screen.say("No node has deleted keys any more. Restore a backup: " + restore);

@@ -9,8 +9,11 @@ import io.granary.tools.backup.Refusals;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.cluster.Demand;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.Links;
+import io.granary.tools.cluster.MemoryCheck;
+import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.following.Belongings;
@@ -48,6 +51,7 @@ public final class Importing implements AutoCloseable {
     private final Target target;
     private final Access access;
     private final Style style;
+    private final MemoryCheck memory;
     private final Refusals refusals = new Refusals();
     /** Compares values; null until there are some to compare. */
     private @Nullable PayloadDigest digest;
@@ -68,7 +72,8 @@ public final class Importing implements AutoCloseable {
     public static final int TO_CLUSTER = Target.CLUSTER;
 
     /** @param access the user, password and TLS settings for the nodes of the cluster */
-    public Importing(Address server, Access sourceAccess, Survey survey, Access access, Style style) throws IOException {
+    public Importing(Address server, Access sourceAccess, Survey survey, Access access, Style style, MemoryCheck memory) throws IOException {
+        this.memory = memory;
         this.access = access;
         this.style = style;
         source = new Source(server, sourceAccess, style.copy);
@@ -83,6 +88,13 @@ public final class Importing implements AutoCloseable {
     /** How many keys the server has in all databases. */
     public long size() {
         return source.databases().values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** Requires that the keys fit into the memory of the cluster, if they take as much as at the server. */
+    public void requireRoom() throws IOException {
+        Demand demand = memory.newDemand();
+        demand.spread(target.survey(), style.standaloneServer + 1, size() == 0 ? 0 : MemoryLimit.dataBytes(info()));
+        memory.requireRoom(demand, style.copy || style.replace);
     }
 
     /** The keys that the cluster has refused. */
@@ -233,6 +245,7 @@ public final class Importing implements AutoCloseable {
             moved = false;
             Target.Place place = target.place(keys.getFirst(), database);
             Target.Line line = target.line(place);
+            requireRoom(place, line);
             noteNewKeys(line);
             List<byte[]> sent = new ArrayList<>();
             List<byte[]> gone = new ArrayList<>();
@@ -268,6 +281,18 @@ public final class Importing implements AutoCloseable {
             } else {
                 placed.addAll(arrived);
                 left.addAll(arrived);
+            }
+        }
+
+        /** The server deletes the keys that have arrived, so a key that the cluster evicts would exist nowhere. */
+        private void requireRoom(Target.Place place, Target.Line line) throws IOException {
+            if (memory.appliesTo(place.node())) {
+                Demand demand = memory.newDemand();
+                List<Long> sizes = source.sizes(keys);
+                for (int i = 0; i < keys.size(); i++) {
+                    demand.add(place.node(), database, keys.get(i), sizes.get(i));
+                }
+                memory.requireRoom(demand, place.node(), line.connection());
             }
         }
 

@@ -8,6 +8,7 @@ import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.InfoText;
+import io.granary.tools.cluster.MemoryLimit;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -89,6 +90,13 @@ final class Source implements AutoCloseable {
 
     boolean isScanned() {
         return cursor.equals("0");
+    }
+
+    /** The memory of each key. A server that does not tell it gives all keys the same share of its data. */
+    List<Long> sizes(List<byte[]> keys) throws IOException {
+        long mean = MemoryLimit.dataBytes(info) / Math.max(1, databases().values().stream().mapToLong(Long::longValue).sum());
+        return connection.callAll(keys.stream().map(key -> new Object[] {"MEMORY", "USAGE", key}).toList()).stream()
+                .map(reply -> reply instanceof IntegerFrame(long bytes) ? bytes : reply.isError() ? mean : 0).toList();
     }
 
     /** How long a key still had to live at a moment. */

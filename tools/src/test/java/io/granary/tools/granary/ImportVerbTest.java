@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.conformance.OwnServer;
 import io.granary.node.conformance.SharedServer;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.NodePorts;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.Programs;
@@ -212,7 +213,7 @@ class ImportVerbTest {
     void aNewFileDoesNotContinueTheRestorationOfTheFormerOne() throws IOException {
         String file = save();
         limitMemory("1");
-        assertThat(Run.expecting(1, "restore", any, file).err()).contains("OOM");
+        assertThat(Run.expecting(1, "restore", any, file, "--ignore-maxmemory").err()).contains("OOM");
         assertThat(Run.expecting(1, "restore", any, file).out()).contains("Continuing");
         limitMemory("0");
         Keys.write(Address.parse(any), 1);
@@ -243,6 +244,7 @@ class ImportVerbTest {
         source.ask("DEL", "queue");
         String file = save();
         String[] command = {"restore", any, file, "--standalone-server", "1"};
+        ask(0, "CONFIG", "SET", "standalone-port", NodePorts.next());
 
         assertThat(Run.expecting(1, "restore", any, file).err())
                 .contains("1 key is not in the cluster", "key 'job' was refused: the cluster has no database 7");
@@ -307,6 +309,7 @@ class ImportVerbTest {
             server.call("FT.SYNUPDATE", "books", "g1", "ferry", "boat");
             server.call("FT.SYNUPDATE", "books", "g2", "ford", "boat");
             server.call("FT.DICTADD", "words", "Ruve", "one");
+            ask(0, "CONFIG", "SET", "standalone-port", NodePorts.next());
             String from = search.node(0).address();
 
             assertThat(Run.expecting(0, "import", any, "--from", from, "--copy", "--standalone-server", "1").out())

@@ -22,7 +22,7 @@ class InterruptedRestoreTest extends EmbeddedStories {
         Run.expecting(0, "backup", any, folder.toString());
         Run.expecting(0, "call", any, "--only-primaries", "FLUSHALL");
         tell(1, "CONFIG", "SET", "maxmemory", "1");
-        assertThat(Run.expecting(1, "restore", any, folder.toString()).err()).contains("OOM");
+        assertThat(Run.expecting(1, "restore", any, folder.toString(), "--ignore-maxmemory").err()).contains("OOM");
         tell(1, "CONFIG", "SET", "maxmemory", "0");
 
         assertThat(Run.expecting(0, "restore", any, folder.toString()).out()).contains("Continuing an interrupted restoration");

@@ -10,6 +10,7 @@ import io.granary.tools.backup.Restoration;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Deadline;
+import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
@@ -161,7 +162,8 @@ abstract class MoveStories {
         keys.assertIntact();
         assertThat(done(run("restore", seed, backup, "--replace")).out()).contains("Restored 2,000 keys");
         keys.assertIntact();
-        assertSeenOnItsWay(new Restoration(survey(), ACCESS, KeyChoice.ALL, PresentKeys.REPLACED), new Backup(backup).parts());
+        assertSeenOnItsWay(new Restoration(survey(), ACCESS, KeyChoice.ALL, PresentKeys.REPLACED, MemoryCheck.allowingAll(survey(), ACCESS)),
+                new Backup(backup).parts());
         Path file;
         try (Stream<Path> files = Files.list(backup)) {
             file = files.filter(each -> each.toString().endsWith(".rdb")).max(Comparator.comparingLong(

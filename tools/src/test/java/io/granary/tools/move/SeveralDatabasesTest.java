@@ -13,6 +13,7 @@ import io.granary.tools.backup.PresentKeys;
 import io.granary.tools.backup.Restoration;
 import io.granary.tools.client.Access;
 import io.granary.tools.cluster.Links;
+import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.SlotMove;
 import io.granary.tools.cluster.StrayKeys;
@@ -128,7 +129,7 @@ final class SeveralDatabasesTest {
         Survey survey = start(2);
         source.keys(0).clear();
         source.keys(1).clear();
-        Restoration restoration = new Restoration(survey, ACCESS, KeyChoice.ALL, PresentKeys.REPLACED);
+        Restoration restoration = new Restoration(survey, ACCESS, KeyChoice.ALL, PresentKeys.REPLACED, MemoryCheck.allowingAll(survey, ACCESS));
         restoration.run(List.of(new Backup.Part(backup(folder, 1, 0, 1), SlotSet.ALL)));
         assertThat(restoration.keys()).isEqualTo(3 * KEYS);
         for (int database = 0; database < 2; database++) {
@@ -139,7 +140,8 @@ final class SeveralDatabasesTest {
 
     @Test
     void keysOfADatabaseThatTheClusterLacksAreNamed(@TempDir Path folder) throws IOException {
-        Restoration restoration = new Restoration(start(2), ACCESS, KeyChoice.ALL, PresentKeys.REPLACED);
+        Survey survey = start(2);
+        Restoration restoration = new Restoration(survey, ACCESS, KeyChoice.ALL, PresentKeys.REPLACED, MemoryCheck.allowingAll(survey, ACCESS));
         restoration.run(List.of(new Backup.Part(backup(folder, 2), SlotSet.ALL)));
         assertThat(restoration.refused()).isEqualTo(KEYS);
         assertThat(restoration.refusedKeys()).isNotEmpty().allMatch(key -> key.contains("the cluster has no database 2"));

@@ -1,0 +1,126 @@
+package io.granary.tools.cluster;
+
+import io.granary.tools.client.Address;
+import io.granary.tools.client.Caller;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * A limit above which a primary evicts keys or refuses writes: its {@code maxmemory}, or the limit of one of its memory groups.
+ *
+ * @param group the name of the memory group, or {@link #WHOLE_NODE}
+ * @param limitBytes 0 for no limit
+ * @param evicts false if the node refuses writes instead
+ * @param evictedKeys a counter; that of the whole node includes those of its groups
+ * @param clusterWide whether the limit grows with the slots of the node
+ */
+public record MemoryLimit(
+        Address node, String group, long usedBytes, long limitBytes, boolean evicts, long evictedKeys, boolean clusterWide) {
+
+    /** Stands for {@code maxmemory} in place of the name of a group. */
+    static final String WHOLE_NODE = "";
+
+    /** The share of a limit that a command may fill. The rest is for the writes of clients, and for errors of estimates. */
+    private static final double FULL = 0.95;
+
+    /** An advice raises a limit at least by this factor. */
+    private static final double RAISE_MIN = 1.25;
+
+    private static final long MB = 1024 * 1024;
+    private static final String GROUP_FIELD = "memory_group_";
+    private static final String NO_EVICTION = "noeviction";
+
+    /** The limits in a reply to INFO, {@code maxmemory} first. */
+    static List<MemoryLimit> of(Address node, InfoText info) {
+        List<MemoryLimit> limits = new ArrayList<>();
+        limits.add(new MemoryLimit(node, WHOLE_NODE, usedBytes(info), Math.max(0, info.number("maxmemory")),
+                !info.text("maxmemory_policy").equals(NO_EVICTION), info.number("evicted_keys"), false));
+        info.fields().forEach((field, text) -> {
+            if (field.startsWith(GROUP_FIELD)) {
+                InfoText parts = InfoText.parse(text.replace('=', ':').replace(',', '\n'));
+                limits.add(new MemoryLimit(node, field.substring(GROUP_FIELD.length()), parts.number("bytes"), parts.number("limit"),
+                        !parts.text("policy").equals(NO_EVICTION), parts.number("evicted"), parts.text("scope").equals("cluster")));
+            }
+        });
+        return limits;
+    }
+
+    static List<MemoryLimit> of(NodeReport node) {
+        return of(node.address(), node.info());
+    }
+
+    /** The bytes that count towards {@code maxmemory}. Unlike Redis, Granary does not count the backlog. */
+    static long usedBytes(InfoText info) {
+        long backlog = info.text("granary_version").isEmpty() ? 0 : Math.max(0, info.number("mem_replication_backlog"));
+        return Math.max(0, info.number("used_memory") - Math.max(0, info.number("mem_not_counted_for_evict")) - backlog);
+    }
+
+    /** About how many bytes the keys of a server take there. */
+    public static long dataBytes(InfoText info) {
+        long others = Stream.of("used_memory_startup", "mem_replication_backlog", "mem_not_counted_for_evict", "mem_clients_normal")
+                .mapToLong(field -> Math.max(0, info.number(field))).sum();
+        return Math.max(0, info.number("used_memory") - others);
+    }
+
+    /** How many further bytes a command may put into a node with a {@code maxmemory}. */
+    public static long freeBytes(NodeReport node) {
+        return Math.max(0, of(node).getFirst().freeBytes());
+    }
+
+    /** Negative if the limit is nearly reached. */
+    long freeBytes() {
+        return limitBytes == 0 ? Long.MAX_VALUE : (long) (limitBytes * FULL) - usedBytes;
+    }
+
+    /** The limit with the same name among those of a node. */
+    Optional<MemoryLimit> in(List<MemoryLimit> limits) {
+        return limits.stream().filter(other -> other.group.equals(group)).findFirst();
+    }
+
+    /** Why so many further bytes do not fit, and how to raise the limit; empty if they fit. */
+    Optional<String> lack(long arrivingBytes, Survey cluster) {
+        return arrivingBytes <= Math.max(0, freeBytes()) ? Optional.empty()
+                : Optional.of(node + " uses " + ByteSize.text(usedBytes) + " and would get " + ByteSize.text(arrivingBytes) + ", but " + name()
+                        + " is " + ByteSize.text(limitBytes) + ". " + advice(usedBytes + arrivingBytes, cluster));
+    }
+
+    /**
+     * Why a node is too small to take the place of a primary, and how to raise its limit; empty if it is not. A replica ignores its limits, so
+     * it would lose keys only after a failover.
+     *
+     * @param onlyEvictions whether to ignore limits at which the node would refuse writes, and keep its keys
+     */
+    public static Optional<String> lackAsPrimary(NodeReport replica, NodeReport primary, boolean onlyEvictions, Survey cluster) {
+        return of(replica).stream().filter(limit -> limit.limitBytes > 0 && !limit.clusterWide && (limit.evicts || !onlyEvictions))
+                .flatMap(limit -> limit.lackFor(primary, cluster).stream()).findFirst();
+    }
+
+    private Optional<String> lackFor(NodeReport primary, Survey cluster) {
+        Optional<MemoryLimit> theirs = primary.reachable() ? in(of(primary)) : Optional.empty();
+        long bytes = theirs.map(MemoryLimit::usedBytes).orElse(usedBytes);
+        // a full cache is a little above its limit now and then, and its replicas are no smaller for that
+        boolean fits = theirs.map(other -> (other.limitBytes > 0 && other.limitBytes <= limitBytes) || bytes <= limitBytes * FULL)
+                .orElse(bytes * FULL <= limitBytes);
+        return fits ? Optional.empty() : Optional.of("the data of " + primary.address() + " (" + ByteSize.text(bytes) + ") do not fit into "
+                + node + ", because " + name() + " is " + ByteSize.text(limitBytes) + ". As a primary, it would "
+                + (evicts ? "evict keys. " : "refuse writes. ") + advice(bytes, cluster));
+    }
+
+    private String name() {
+        return group.equals(WHOLE_NODE) ? "its maxmemory" : "the limit of its memory group " + group;
+    }
+
+    private String advice(long neededBytes, Survey cluster) {
+        long megabytes = (long) Math.ceil(Math.max(neededBytes / FULL / FULL, limitBytes * RAISE_MIN) / MB);
+        if (!group.equals(WHOLE_NODE)) {
+            return "Raise it in memory-group to " + megabytes + "mb for this node";
+        }
+        String raise = "CONFIG SET maxmemory " + megabytes + "mb --only-node " + node;
+        // a node that is about to be added answers only at its own address
+        Caller direct = new Caller(cluster.caller().program(), false, cluster.caller().options());
+        return "If its machine has free memory, run "
+                + (cluster.find(node).isPresent() ? cluster.command("call", raise) : direct.command("call", node, raise));
+    }
+}

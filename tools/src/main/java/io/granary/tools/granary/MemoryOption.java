@@ -1,0 +1,33 @@
+package io.granary.tools.granary;
+
+import io.granary.tools.cluster.MemoryCheck;
+import io.granary.tools.cluster.Survey;
+import java.io.IOException;
+import java.util.List;
+import picocli.CommandLine.Option;
+
+/** The option of verbs that first ask whether the keys fit into their targets. */
+final class MemoryOption {
+
+    static final String ALTERNATIVE = "With --ignore-maxmemory, the command goes on, and the nodes evict keys or refuse writes";
+
+    @Option(names = "--ignore-maxmemory",
+            description = "go on although the keys do not fit into maxmemory or a memory group; the nodes may then evict any keys")
+    private boolean ignored;
+
+    boolean isIgnored() {
+        return ignored;
+    }
+
+    MemoryCheck check(Survey cluster, ClusterOptions options) throws IOException {
+        return ignored ? MemoryCheck.allowingAll(cluster, options.access())
+                : MemoryCheck.of(cluster, cluster.primaries(), options.access(), ALTERNATIVE);
+    }
+
+    /** Warns of evictions. Returns false if there were some that the operator has not allowed. */
+    boolean tellEvictions(MemoryCheck check, Screen screen) {
+        List<String> evictions = check.evictions();
+        evictions.forEach(eviction -> screen.warn("granary: keys are lost: " + eviction));
+        return ignored || evictions.isEmpty();
+    }
+}

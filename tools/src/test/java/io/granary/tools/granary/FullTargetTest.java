@@ -1,0 +1,187 @@
+package io.granary.tools.granary;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.tools.backup.ClusterCopy;
+import io.granary.tools.client.Access;
+import io.granary.tools.client.Address;
+import io.granary.tools.client.Connection;
+import io.granary.tools.cluster.Deadline;
+import io.granary.tools.cluster.MemoryCheck;
+import io.granary.tools.cluster.Survey;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Each verb that puts keys into a cache asks first whether they fit. */
+class FullTargetTest extends EmbeddedStories {
+
+    private static final Access ACCESS = Access.within(60_000);
+
+    /** So many keys take 6 MB. */
+    private static final int KEYS = 600;
+
+    private static final String VALUE = "v".repeat(10_000);
+    private static final String SMALL_GROUP = "small pattern small:* limit 1mb";
+
+    @TempDir
+    private Path folder;
+
+    private String startCache(int primaries, String maxmemory) {
+        cluster = EmbeddedCluster.start(primaries, "--maxmemory", maxmemory, "--maxmemory-policy", "allkeys-lru");
+        return cluster.node(0).address();
+    }
+
+    private static EmbeddedCluster server(String prefix) throws IOException {
+        EmbeddedCluster server = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
+        fill(server.node(0), prefix);
+        return server;
+    }
+
+    private static void fill(EmbeddedNode node, String prefix) throws IOException {
+        try (Connection connection = Connection.open(Address.parse(node.address()), ACCESS)) {
+            for (int i = 0; i < KEYS; i++) {
+                connection.call("SET", prefix + i, VALUE);
+            }
+        }
+    }
+
+    private static int keys(EmbeddedNode node) throws IOException {
+        try (Connection connection = Connection.open(Address.parse(node.address()), ACCESS)) {
+            return Integer.parseInt(connection.text("DBSIZE"));
+        }
+    }
+
+    @Test
+    void anImportThatDoesNotFitMovesNothingUntilTheLimitIsRaised() throws IOException {
+        String any = startCache(1, "4mb");
+        try (EmbeddedCluster old = server("key:")) {
+            String refusal = Run.expecting(1, "import", any, "--from", old.node(0).address()).err().strip();
+            assertThat(refusal).contains("nothing was changed", "its maxmemory is 4.00M");
+            assertThat(keys(old.node(0))).isEqualTo(KEYS);
+
+            Run.following(refusal);
+            Run.expecting(0, "import", any, "--from", old.node(0).address());
+            assertThat(keys(cluster.node(0))).isEqualTo(KEYS);
+        }
+    }
+
+    /** The estimate gives each primary half of the keys. */
+    @Test
+    void anImportStopsBeforeTheOwnerOfAHashTagIsFull() throws IOException {
+        String any = startCache(2, "5mb");
+        try (EmbeddedCluster old = server("{b}")) {
+            assertThat(Run.expecting(1, "import", any, "--from", old.node(0).address(), "--pipeline", "20").err())
+                    .contains("the same command continues", any + " uses ");
+            assertThat(keys(cluster.node(0))).isPositive().isEqualTo(KEYS - keys(old.node(0)));
+        }
+    }
+
+    @Test
+    void anImportFillsNoMemoryGroupButIgnoresTheFullOnesOfOtherKeys() throws IOException {
+        String any = startCache(1, "0");
+        tell(0, "CONFIG", "SET", "memory-group", SMALL_GROUP);
+        try (EmbeddedCluster old = server("small:")) {
+            assertThat(Run.expecting(1, "import", any, "--from", old.node(0).address(), "--pipeline", "20").err())
+                    .contains("the limit of its memory group small is 1.00M");
+            assertThat(keys(cluster.node(0)) + keys(old.node(0))).isEqualTo(KEYS);
+        }
+        fill(cluster.node(0), "small:");
+        try (EmbeddedCluster old = server("other:")) {
+            Run.expecting(0, "import", any, "--from", old.node(0).address());
+        }
+    }
+
+    @Test
+    void aRestorationCountsTheChosenKeysAndThoseThatAreThere() throws IOException {
+        String any = startCache(1, "10mb");
+        fill(cluster.node(0), "key:");
+        Run.expecting(0, "backup", any, folder.toString());
+
+        assertThat(Run.expecting(1, "restore", any, folder.toString(), "--prefix", "old:").err()).contains("nothing was changed", "maxmemory");
+        assertThat(keys(cluster.node(0))).isEqualTo(KEYS);
+        Run.expecting(0, "restore", any, folder.toString(), "--replace");
+        Run.expecting(0, "restore", any, folder.toString(), "--prefix", "some:", "--match", "key:1?");
+        assertThat(Run.expecting(0, "restore", any, folder.toString(), "--prefix", "old:", "--ignore-maxmemory").err())
+                .contains(any + " has evicted ");
+    }
+
+    /** The cluster gets the groups after the keys. */
+    @Test
+    void aCopyIntoFewerShardsCountsTheMemoryGroupsOfItsSource() throws IOException {
+        ClusterCopy copy = new ClusterCopy(folder.resolve("copy"));
+        String any = startCache(2, "0");
+        tell(0, "CONFIG", "SET", "memory-group", "tagged pattern {* limit 10mb policy allkeys-lru");
+        fill(cluster.node(0), "{b}");
+        fill(cluster.node(1), "{a}");
+        copy.take(Address.parse(any), ACCESS);
+        cluster.close();
+
+        Survey target = Survey.of(List.of(Address.parse(startCache(1, "0"))), ACCESS);
+        assertThatThrownBy(() -> copy.write(target, ACCESS, () -> Deadline.inMs(0), _ -> { })).hasMessageContaining("memory group tagged");
+        assertThat(copy.isUnfinished()).isTrue();
+    }
+
+    @Test
+    void anUndoEvictsNoKeyThatWasWrittenSince() throws IOException {
+        String any = startCache(1, "10mb");
+        fill(cluster.node(0), "old:");
+        tell(0, "FLUSHALL");
+        fill(cluster.node(0), "new:");
+
+        String refusal = Run.expecting(1, "undo", any).err().strip();
+        assertThat(refusal).contains("nothing was changed");
+        Run.following(refusal);
+        Run.expecting(0, "undo", any);
+        assertThat(keys(cluster.node(0))).isEqualTo(2 * KEYS);
+    }
+
+    @Test
+    void slotsDoNotMoveIntoAFullMemoryGroup() throws IOException {
+        String any = startCache(2, "0");
+        for (int node = 0; node < 2; node++) {
+            tell(node, "CONFIG", "SET", "memory-group", "tagged pattern {* limit 10mb");
+        }
+        fill(cluster.node(0), "{06S}");   // slot 0
+        fill(cluster.node(1), "{a}");
+
+        assertThat(Run.expecting(1, "reshard", any, "--to", id(1), "--ranges", "0", "--yes").err()).contains("memory group tagged");
+    }
+
+    @Test
+    void aSmallReplicaTakesOverOnlyAfterItsLimitIsRaised() throws IOException {
+        cluster = EmbeddedCluster.startWithReplicas(1, 1, "--maxmemory", "10mb", "--maxmemory-policy", "allkeys-lru");
+        fill(cluster.node(0), "key:");
+        await().until(() -> keys(cluster.node(1)) == KEYS);
+        tell(1, "CONFIG", "SET", "maxmemory", "3mb");
+        String replica = cluster.node(1).address();
+
+        assertThat(Run.expecting(1, "failover", replica, "--force").err()).contains("it would evict keys");
+        Run.following(Run.expecting(1, "failover", replica).err().strip());
+        Run.expecting(0, "failover", replica);
+        tell(1, "SET", "order", "paid");
+        assertThat(keys(cluster.node(1))).isEqualTo(KEYS + 1);
+    }
+
+    @Test
+    void aFullCacheHandsOverToAReplicaOfItsOwnSize() throws IOException {
+        cluster = EmbeddedCluster.startWithReplicas(1, 1, "--maxmemory", "3mb", "--maxmemory-policy", "allkeys-lru");
+        fill(cluster.node(0), "key:");
+        Run.expecting(0, "failover", cluster.node(1).address());
+    }
+
+    @Test
+    void evictionsThatClientsCauseMeanwhileAreAFailure() throws IOException {
+        Survey survey = Survey.of(List.of(Address.parse(startCache(1, "3mb"))), ACCESS);
+        MemoryCheck check = MemoryCheck.of(survey, survey.primaries(), ACCESS, "");
+        check.requireNoEvictions();
+        fill(cluster.node(0), "key:");
+        assertThatThrownBy(check::requireNoEvictions).hasMessageContaining(cluster.node(0).address() + " has evicted ");
+    }
+}

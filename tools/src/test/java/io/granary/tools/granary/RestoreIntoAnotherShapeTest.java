@@ -1,0 +1,64 @@
+package io.granary.tools.granary;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.NodePorts;
+import io.granary.tools.client.Address;
+import io.granary.tools.client.Connection;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A backup goes into a cluster that lacks something of the former one. */
+class RestoreIntoAnotherShapeTest extends EmbeddedStories {
+
+    private static final int TIMEOUT_MS = 60_000;
+
+    @TempDir
+    private Path folder;
+
+    private Run restore(int code, String... options) {
+        String[] words = new String[3 + options.length];
+        System.arraycopy(new String[] {"restore", cluster.node(0).address(), folder.toString()}, 0, words, 0, 3);
+        System.arraycopy(options, 0, words, 3, options.length);
+        return Run.expecting(code, words);
+    }
+
+    @Test
+    void keysOfAStandaloneServerNeedItsPortAndIndexesFollowTheirDocuments() throws IOException {
+        int port = NodePorts.next();
+        cluster = EmbeddedCluster.start(1, "--standalone-port", Integer.toString(port));
+        tell(0, "HSET", "doc:1", "title", "acorn");
+        tell(0, "FT.CREATE", "docs", "PREFIX", 1, "doc:", "SCHEMA", "title", "TEXT");
+        try (Connection server = Connection.open(Address.parse("127.0.0.1:" + port), TIMEOUT_MS)) {
+            server.call("RPUSH", "jobs", "mail");
+        }
+        Run.expecting(0, "backup", cluster.node(0).address(), folder.toString());
+        cluster.close();
+
+        cluster = EmbeddedCluster.start(1);
+        assertThat(restore(1).err()).contains("no client can reach the keys of standalone server 1", "standalone-port");
+        cluster.close();
+
+        port = NodePorts.next();
+        cluster = EmbeddedCluster.start(1, "--standalone-port", Integer.toString(port));
+        restore(0, "--standalone-server", "1");
+        try (Connection server = Connection.open(Address.parse("127.0.0.1:" + port), TIMEOUT_MS)) {
+            assertThat(server.call("FT._LIST").items()).singleElement().matches(name -> name.text().equals("docs"));
+        }
+    }
+
+    /** The first file is long, so that it is still being read when the second one fails. */
+    @Test
+    void theFileThatFailsGivesTheReason() throws IOException {
+        cluster = EmbeddedCluster.start(2);
+        tell(0, "EVAL", "for i = 1, 50000 do redis.call('SET', '{b}' .. i, 1) end return 1", 1, "{b}");
+        tell(1, "SET", "{a}", "1");
+        Run.expecting(0, "backup", cluster.node(0).address(), folder.toString());
+        tell(1, "SET", "old:{a}", "present");
+
+        assertThat(restore(1, "--prefix", "old:").err()).contains("key 'old:{a}' was refused: BUSYKEY");
+    }
+}
