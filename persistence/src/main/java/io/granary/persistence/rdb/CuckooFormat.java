@@ -12,7 +12,7 @@ import java.io.IOException;
  * tables | buckets | items | deletions | cells of a bucket | most moves | expansion | for each table: buckets, cells
  * </pre>
  *
- * <p>Before encoding 4, the cells of the tables follow the items directly.
+ * <p>Filters before encoding 4 have another hash function and other fingerprints. They would deny their own items, so they are refused.
  */
 final class CuckooFormat extends BlocksFormat<CuckooHeader> {
 
@@ -45,22 +45,20 @@ final class CuckooFormat extends BlocksFormat<CuckooHeader> {
 
     @Override
     void readFields(int encoding, RdbInput in, NativeBytes into) throws IOException {
-        boolean options = encoding >= ENCODING_WITH_OPTIONS;
+        if (encoding < ENCODING_WITH_OPTIONS) {
+            throw ModuleData.older("Cuckoo filter", encoding, "RedisBloom 2.0 or earlier", in);
+        }
         long tables = ModuleData.unsigned(in);
         long buckets = ModuleData.unsigned(in);
         long items = ModuleData.unsigned(in);
-        long deletions = options ? ModuleData.unsigned(in) : 0;
+        long deletions = ModuleData.unsigned(in);
         CuckooHeader header = new CuckooHeader(into);
-        if (options) {
-            header.begin(buckets, option(in), option(in), option(in));
-        } else {
-            header.begin(buckets, CuckooHeader.BUCKET_SIZE_DEFAULT, CuckooHeader.MOVES_DEFAULT, CuckooHeader.EXPANSION_DEFAULT);
-        }
+        header.begin(buckets, option(in), option(in), option(in));
         header.tables(tables);
         header.counts(items, deletions);
         require(header.isValid(), in);
         for (int table = 0; table < header.blocks(); table++) {
-            require(!options || ModuleData.unsigned(in) == header.buckets(table), in);
+            require(ModuleData.unsigned(in) == header.buckets(table), in);
             append(header.blockLength(table), in, into);
         }
     }

@@ -106,7 +106,9 @@ final class JsonFormat implements ModuleFormat {
                     }
                 }
                 case NODES -> node(in, string, document);
-                default -> throw in.refusal("no JSON document has the encoding " + ModuleData.encoding(rdbType));
+                default -> throw ModuleData.encoding(rdbType) > CBOR
+                        ? ModuleData.newer("JSON document", ModuleData.encoding(rdbType), CBOR, in)
+                        : in.refusal("no JSON document has the encoding " + ModuleData.encoding(rdbType));
             }
         }
         if (in.length() != ModuleData.END) {

@@ -35,6 +35,8 @@ final class ModuleData {
     /** A value type of a module consists of its name and a number that tells how the value is encoded. */
     private static final int ENCODING_MASK = (1 << VERSION_BITS) - 1;
 
+    private static final String WITHOUT_KEYS = " delete such keys at their server, and fill them again in Granary";
+
     private ModuleData() {}
 
     /** The ID of a value type. */
@@ -58,6 +60,18 @@ final class ModuleData {
     /** The encoding in a number from {@link #rdbType}. */
     static int encoding(int rdbType) {
         return rdbType >>> Byte.SIZE;
+    }
+
+    /** Refuses a value whose encoding is higher than the newest one that this version reads. */
+    static RdbException newer(String value, int encoding, int newest, RdbInput in) {
+        return in.refusal("a " + value + " has the encoding " + encoding + " of a newer module, and this version reads encodings up to "
+                + newest + ". Upgrade Granary, or" + WITHOUT_KEYS);
+    }
+
+    /** Refuses a value that would give wrong answers, because later versions of its module compute it in another way. */
+    static RdbException older(String value, int encoding, String module, RdbInput in) {
+        return in.refusal("a " + value + " has the encoding " + encoding + " of " + module + ", which this version cannot read. To move "
+                + "the other keys," + WITHOUT_KEYS);
     }
 
     // -- fields whose form the reader knows

@@ -5,6 +5,7 @@ import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
 
@@ -101,7 +102,8 @@ public final class RdbReader implements AutoCloseable {
         String header = new String(first, StandardCharsets.ISO_8859_1);
         RdbDialect found = RdbDialect.ofHeader(header);
         if (found == null) {
-            throw in.refusal("this is no RDB: its first bytes are neither REDIS nor VALKEY");
+            throw in.refusal(Objects.requireNonNullElse(
+                    RdbDialect.compression(header), "this is no RDB: its first bytes are neither REDIS nor VALKEY"));
         }
         dialect = found;
         version = dialect.version(header);
@@ -237,8 +239,12 @@ public final class RdbReader implements AutoCloseable {
             return true;
         }
         long id = in.length();
-        if (ValueFormats.readModule(id, in, entry.value)) {
-            return true;
+        try {
+            if (ValueFormats.readModule(id, in, entry.value)) {
+                return true;
+            }
+        } catch (RdbException refused) {
+            throw new RdbException("at key '" + shownKey() + "', " + refused.reason(), refused.offset());
         }
         String name = ModuleData.typeName(id);
         if (!visitor.leavesOut(name)) {

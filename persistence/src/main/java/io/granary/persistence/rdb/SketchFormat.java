@@ -92,7 +92,7 @@ abstract class SketchFormat implements ModuleFormat {
     @Override
     public final Encoding read(int rdbType, RdbInput in, NativeBytes into) throws IOException {
         if (ModuleData.encoding(rdbType) > encoding) {
-            throw in.refusal("no " + name + " has the encoding " + ModuleData.encoding(rdbType));
+            throw ModuleData.newer(name, ModuleData.encoding(rdbType), encoding, in);
         }
         readFields(ModuleData.encoding(rdbType), in, into);
         if (in.length() != ModuleData.END) {

@@ -78,7 +78,7 @@ final class VectorSetReader {
 
     static RdbEntries begin(int encoding, RdbInput in) throws IOException {
         if (encoding != 0) {
-            throw in.refusal("no vector set has the encoding " + encoding);
+            throw ModuleData.newer("vector set", encoding, 0, in);
         }
         int dimension = (int) number(in, 1, GraphHeader.DIMENSION_MAX, "the dimension of a vector set");
         long count = number(in, 0, Integer.MAX_VALUE - 1, "the number of elements of a vector set");

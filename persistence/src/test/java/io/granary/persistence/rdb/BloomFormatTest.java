@@ -89,7 +89,7 @@ class BloomFormatTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
-        "05 0201 0201 0205 0202 | no Bloom filter has the encoding 5",
+        "05 0201 0201 0205 0202 | a Bloom filter has the encoding 5 of a newer module",
         "00 0201 0201 | no Bloom filter has the encoding 0",
         "04 0201 0200 0205 0202 | a key has 0 Bloom filters",
         "04 0201 0280ffffffff 0205 0202 | 4294967295 is too much for the number of Bloom filters",

@@ -88,7 +88,7 @@ class JsonFormatTest {
         "4 | 050261ff | the CBOR of a JSON document is damaged",
         "4 | 05099bffffffffffffffff | the CBOR of a JSON document is damaged",
         "0 | 0203 | no node of a JSON document has the type 3",
-        "5 | 050131 | no JSON document has the encoding 5"
+        "5 | 050131 | a JSON document has the encoding 5 of a newer module"
     })
     void damagedDocumentsAreRefused(int encoding, String fields, String reason) {
         assertThatThrownBy(() -> read(payload(encoding, fields))).isInstanceOf(RdbException.class).hasMessageContaining(reason);

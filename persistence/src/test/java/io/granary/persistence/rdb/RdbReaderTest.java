@@ -175,7 +175,8 @@ final class RdbReaderTest {
 
     @ParameterizedTest
     @CsvSource({
-        "REDIS0000, no version", "VALKEY011, no version", "REDISabcd, no version", "HELLO0011, this is no RDB"
+        "REDIS0000, no version", "VALKEY011, no version", "REDISabcd, no version", "HELLO0011, this is no RDB",
+        "VCS111111, CONFIG SET rdbcompression yes"
     })
     void otherFilesAreRefused(String header, String reason) {
         assertThatThrownBy(() -> read(file(header))).isInstanceOf(RdbException.class)

@@ -1,6 +1,7 @@
 package io.granary.persistence.rdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.granary.modules.DataTypes;
 import io.granary.slots.keyspace.Encoding;
@@ -79,9 +80,9 @@ class SketchFormatsTest {
     }
 
     @Test
-    void anOldCuckooFilterGetsTheDefaultOptions() throws RdbException {
-        assertThat(rewritten("07813016e5a2898214" + "03" + "020102020201" + "0504cb000000" + "00"))
-                .isEqualTo("07813016e5a2898214" + "04" + "020102020201" + "0200020202140201" + "0202" + "0504cb000000" + "00");
+    void aCuckooFilterWithTheFormerHashIsRefused() {
+        assertThatThrownBy(() -> rewritten("07813016e5a2898214" + "03" + "020102020201" + "0504cb000000" + "00"))
+                .isInstanceOf(RdbException.class).hasMessageContaining("the encoding 3 of RedisBloom 2.0");
     }
 
     /** A slot move adds the parts of a value one by one. A snapshot between two of them must be readable. */

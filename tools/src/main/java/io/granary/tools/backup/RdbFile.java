@@ -26,8 +26,12 @@ final class RdbFile {
     static void check(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ); Arena arena = Arena.ofConfined()) {
             long bytes = channel.size();
-            if (bytes < RdbDialect.HEADER_BYTES + 1 + CHECKSUM_BYTES
-                    || !isHeader(read(channel, 0, RdbDialect.HEADER_BYTES))) {
+            String header = StandardCharsets.ISO_8859_1.decode(read(channel, 0, RdbDialect.HEADER_BYTES)).toString();
+            String compression = RdbDialect.compression(header);
+            if (compression != null) {
+                throw new IOException(file + ": " + compression);
+            }
+            if (bytes < RdbDialect.HEADER_BYTES + 1 + CHECKSUM_BYTES || !RdbDialect.isHeader(header)) {
                 throw new IOException(file + " is no RDB");
             }
             ByteBuffer tail = read(channel, bytes - CHECKSUM_BYTES - 1, CHECKSUM_BYTES + 1);
@@ -39,10 +43,6 @@ final class RdbFile {
                 throw new IOException(file + " is damaged: its checksum is wrong");
             }
         }
-    }
-
-    private static boolean isHeader(ByteBuffer header) {
-        return RdbDialect.isHeader(StandardCharsets.ISO_8859_1.decode(header).toString());
     }
 
     private static ByteBuffer read(FileChannel channel, long from, int count) throws IOException {

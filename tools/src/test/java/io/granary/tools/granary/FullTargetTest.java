@@ -34,7 +34,7 @@ class FullTargetTest extends EmbeddedStories {
     private Path folder;
 
     private String startCache(int primaries, String maxmemory) {
-        cluster = EmbeddedCluster.start(primaries, "--maxmemory", maxmemory, "--maxmemory-policy", "allkeys-lru");
+        cluster = EmbeddedCluster.start(primaries, "--maxmemory", maxmemory, "--maxmemory-policy", "allkeys-lru", "--cluster-shared", "settings");
         return cluster.node(0).address();
     }
 

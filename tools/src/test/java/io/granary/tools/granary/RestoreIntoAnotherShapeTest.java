@@ -7,6 +7,7 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,6 +49,13 @@ class RestoreIntoAnotherShapeTest extends EmbeddedStories {
         try (Connection server = Connection.open(Address.parse("127.0.0.1:" + port), TIMEOUT_MS)) {
             assertThat(server.call("FT._LIST").items()).singleElement().matches(name -> name.text().equals("docs"));
         }
+    }
+
+    @Test
+    void aCompressedFileOfValkeyNamesTheWayOut() throws IOException {
+        cluster = EmbeddedCluster.start(1);
+        Path file = Files.writeString(folder.resolve("dump.rdb"), "VCS\1\1\0\1 and a frame of LZ4");
+        assertThat(Run.expecting(1, "restore", cluster.node(0).address(), file.toString()).err()).contains("CONFIG SET rdbcompression yes");
     }
 
     /** The first file is long, so that it is still being read when the second one fails. */
