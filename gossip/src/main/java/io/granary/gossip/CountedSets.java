@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
@@ -90,6 +91,11 @@ final class CountedSets {
             reached = smallest(acknowledged);
         }
         return reached;
+    }
+
+    /** Whether enough replicas of each set are among these. */
+    boolean areMetBy(Predicate<NodeId> replicas) {
+        return smallest(node -> replicas.test(node) ? 1 : 0) > 0;
     }
 
     private long smallest(ToLongFunction<NodeId> acknowledged) {

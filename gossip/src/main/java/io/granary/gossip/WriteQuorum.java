@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -157,6 +158,15 @@ public final class WriteQuorum {
     /** How many replicas count. If there are none, this primary acknowledges writes alone. */
     public int counted() {
         return sets.nodes().size();
+    }
+
+    public boolean counts(NodeId replica) {
+        return sets.nodes().contains(replica);
+    }
+
+    /** Whether a write would be acknowledged if only these replicas had it. */
+    public boolean isMetBy(Predicate<NodeId> replicas) {
+        return sets.areMetBy(replicas) && (!around.countsOtherZones() || elsewhere.stream().anyMatch(replicas));
     }
 
     private void leave(ClusterView view, List<Follower> followers) {

@@ -25,7 +25,6 @@ import io.granary.node.metrics.LatencyEvents;
 import io.granary.node.metrics.SlowLog;
 import io.granary.node.network.ClientListener;
 import io.granary.node.network.EventLoops;
-import io.granary.node.problem.Problems;
 import io.granary.node.process.Server;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
@@ -82,6 +81,7 @@ public final class Node implements Server {
     private final EventLoops loops;
     private final NodeFiles files;
     private final ShutdownSequence ending;
+    private final NodeProblems problems;
     private final Observability observability;
     private final Housekeeping housekeeping;
     private final RegularTasks tasks;
@@ -131,7 +131,8 @@ public final class Node implements Server {
         connectCluster(standalone, blocked, entrances, passed);
         files = new NodeFiles(parts, dispatchers, loops);
         ending = new ShutdownSequence(parts, () -> sessions.stream().anyMatch(StandaloneSessions::hasClients));
-        observability = new Observability(parts, services, loops, ending, commands.table(), entrances);
+        problems = new NodeProblems(parts, services.lease(), loops, standalone, standalonePorts());
+        observability = new Observability(parts, services, loops, ending, commands.table(), entrances, problems.list());
         housekeeping = new Housekeeping(parts, observability.rates(), loops, services.replicaExpiries(), blocked);
         tasks = new RegularTasks(parts, loops);
         listener = new ClientListener(loops, clients.registry(), entrances, base.tls(), base.clock(), log, configuration);
@@ -293,7 +294,7 @@ public final class Node implements Server {
         metricsPort.start();
         housekeeping.start();
         tasks.startLoading();
-        tasks.every(Problems.PERIOD_MS, "the list of problems", observability.problems()::now);
+        problems.schedule(tasks);
         listening.run();
         files.load(copies.replication().isReplica() || base.clustered() && cluster.view().myself().is(NodeFlag.REPLICA));
         clusterReplication.loaded();

@@ -1,23 +1,47 @@
 package io.granary.node;
 
 import io.granary.gossip.ClusterView;
+import io.granary.node.client.WriteLease;
+import io.granary.node.cluster.ClusterProblems;
+import io.granary.node.features.NodeFeature;
+import io.granary.node.network.EventLoops;
+import io.granary.node.network.StalledLoops;
 import io.granary.node.problem.ProblemSource;
 import io.granary.node.problem.Problems;
+import io.granary.node.standalone.StandaloneServers;
+import io.granary.node.tls.CertificateProblems;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Lists the parts of a node that report problems. */
+/** The parts of a node that report problems, and the list that results. */
 final class NodeProblems {
 
-    private NodeProblems() {}
+    private final PeerLogins logins;
+    private final Problems problems;
 
-    static Problems of(Parts node) {
+    /** @param standalonePorts how many standalone servers have a port here */
+    NodeProblems(Parts node, WriteLease lease, EventLoops loops, StandaloneServers standalone, int standalonePorts) {
         Foundation base = node.base();
-        List<ProblemSource> sources = new ArrayList<>();
+        logins = new PeerLogins(node, standalonePorts > 0);
+        List<ProblemSource> sources = new ArrayList<>(List.of(
+                new ProcessProblems(base, node.clients()), new StalledLoops(loops, base.clock()), new FileProblems(base, node.copies()),
+                node.storage().memoryGuard()::report, new ReplicationProblems(base, node.storage(), node.copies()),
+                new ClusterProblems(node.peers().cluster(), lease, base.condition(), base.configuration()),
+                report -> standalone.report(report, standalonePorts), logins, new CertificateProblems(base.tls(), base.clock()),
+                node.peers().agreement()::report));
         sources.add(report -> node.peers().nodes().takenAddresses().report(node.peers().view(), report));
         node.features().forEach(feature -> sources.add(feature::report));
-        return new Problems(sources, () -> ownSlots(node), base.clock(), base.faults());
+        problems = new Problems(sources, () -> ownSlots(node), base.clock(), base.faults());
+    }
+
+    Problems list() {
+        return problems;
+    }
+
+    void schedule(NodeFeature.Tasks tasks) {
+        tasks.every(Problems.PERIOD_MS, "the list of problems", problems::tick);
+        logins.start(tasks);
     }
 
     private static SlotSet ownSlots(Parts node) {

@@ -67,7 +67,7 @@ final class Observability {
 
     Observability(
             Parts node, DispatchServices services, EventLoops loops, ShutdownSequence ending, CommandTable<NodeCall> table,
-            List<StandaloneEntrance> entrances) {
+            List<StandaloneEntrance> entrances, Problems problems) {
         this.node = node;
         base = node.base();
         storage = node.storage();
@@ -84,7 +84,7 @@ final class Observability {
         memory = new MemoryFigures(
                 storage.keyspace(), storage.memory(), clients.registry(), storage.history(),
                 base.configuration().number("repl-backlog-size"), rates, storage.defrag());
-        problems = NodeProblems.of(node);
+        this.problems = problems;
         StandaloneSection standalone = new StandaloneSection(
                 entrances, storage.keyspace(), clients.registry(), base.configuration().text("standalone-port"),
                 base.configuration().text("standalone-tls-port"));

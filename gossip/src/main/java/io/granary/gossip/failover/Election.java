@@ -80,6 +80,8 @@ public final class Election {
     private int timesOvertaken;
     private int expired;
 
+    /** The latest reason for a delayed failover, also if it was not logged. */
+    private String delay = "";
     private String complaint = "";
     private long complainedMs;
 
@@ -134,6 +136,7 @@ public final class Election {
             expired = 0;
             // the next failure, or an operator's order, does not wait for the long pause of these elections
             notBeforeMs = Math.min(notBeforeMs, state.nowMs + RETRY_MS);
+            delay = "";
             complaint = "";
             return;
         }
@@ -152,6 +155,21 @@ public final class Election {
         if (candidacy != null) {
             proceed(candidacy);
         }
+    }
+
+    /** Why this replica has not replaced its failed primary; empty if its primary has not failed, or leads again by itself. */
+    public String hindrance() {
+        Node primary = state.myself.primary;
+        if (primary == null || !primary.is(NodeFlag.FAIL) || primary.slotCount() == 0 || primary.isBackWithNoLessThan(state.myself.offset)) {
+            return "";
+        }
+        if (!isWanted(primary)) {
+            return "cluster-replica-no-failover forbids it";
+        }
+        if (state.out.failure() != null) {
+            return "it cannot write its nodes file";
+        }
+        return delay.isEmpty() ? "the election has not ended" : delay.replaceFirst("\\.$", "");
     }
 
     private boolean isWanted(Node primary) {
@@ -287,6 +305,7 @@ public final class Election {
 
     /** Says why there is no new primary yet, when that lasts. */
     private void complain(Node primary, String reason) {
+        delay = reason;
         boolean young = candidacy != null && candidacy.isOrdered()
                 ? state.nowMs < candidacy.begunMs + MANUAL_GRACE_MS
                 : state.nowMs < primary.failedMs + state.settings.nodeTimeoutMs() + COMPLAINT_GRACE_MS;

@@ -7,8 +7,8 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * How a primary that has started again without all of its data gives up its role.
@@ -83,7 +83,7 @@ public final class StepDown {
             }
         }
         state.changed();
-        if (awaited() == null) {
+        if (awaited().isEmpty()) {
             serve();
         } else {
             state.warning("This master has started without all of its data: it serves no client while a replica may have more");
@@ -121,13 +121,13 @@ public final class StepDown {
         if (!state.data.behind) {
             return;
         }
-        Node awaited = awaited();
-        if (awaited == null) {
+        List<Node> awaited = awaited();
+        if (awaited.isEmpty()) {
             state.warning("No replica has more data than this master: it serves what it has");
             serve();
         } else if (state.nowMs - complainedMs >= COMPLAINT_MS) {
             complainedMs = state.nowMs;
-            state.warning("Still waiting for node " + awaited + ", which may have more data. If it is lost for good, remove it with"
+            state.warning("Still waiting for node " + awaited.getFirst() + ", which may have more data. If it is lost for good, remove it with"
                     + " CLUSTER FORGET");
         }
     }
@@ -144,18 +144,11 @@ public final class StepDown {
         messages.tellGranaryNodes();
     }
 
-    /** A node that may have more data than this primary, and must answer or replace it first; null if this primary may serve. */
-    private @Nullable Node awaited() {
-        for (Node node : state.nodes()) {
-            if (node.primary != state.myself && !unheard.contains(node)) {
-                continue;
-            }
-            boolean hasLess = heard.contains(node) && !node.hasMoreThan(state.myself);
-            if (!hasLess && !isLost(node)) {
-                return node;
-            }
-        }
-        return null;
+    /** The nodes that may have more data than this primary, and must answer or replace it first. Without them, this primary may serve. */
+    public List<Node> awaited() {
+        return !state.data.behind ? List.of() : state.nodes().stream()
+                .filter(node -> node.primary == state.myself || unheard.contains(node))
+                .filter(node -> (!heard.contains(node) || node.hasMoreThan(state.myself)) && !isLost(node)).toList();
     }
 
     /** Whether a node has failed and stayed away for so long that this primary no longer waits for its data. */

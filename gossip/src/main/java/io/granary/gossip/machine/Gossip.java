@@ -2,6 +2,7 @@ package io.granary.gossip.machine;
 
 import io.granary.gossip.EventReceiver;
 import io.granary.gossip.GossipSettings;
+import io.granary.gossip.Hindrances;
 import io.granary.gossip.Input;
 import io.granary.gossip.MessageRoute;
 import io.granary.gossip.MessageType;
@@ -18,6 +19,7 @@ import io.granary.gossip.failover.HigherEpoch;
 import io.granary.gossip.failover.ManualFailover;
 import io.granary.gossip.failover.OwnRole;
 import io.granary.gossip.failover.ReplicaMigration;
+import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.members.Calm;
 import io.granary.gossip.members.ClusterHealth;
@@ -39,6 +41,7 @@ import io.granary.gossip.state.RemoteGrants;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -146,6 +149,15 @@ public final class Gossip {
     /** Whether this primary serves no client, since it has started without all of its data. */
     public boolean isBehind() {
         return state.data.behind;
+    }
+
+    /** What keeps this node from serving, voting or being elected now. */
+    public Hindrances hindrances() {
+        Node me = state.myself;
+        return new Hindrances(
+                isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(), health.confirming(),
+                me.isVoter() && UnresolvedElections.bars(me, me.configEpoch), election.hindrance(),
+                Objects.requireNonNullElse(state.out.failure(), ""));
     }
 
     /**

@@ -32,6 +32,9 @@ final class FileSync implements AutoCloseable {
     /** Whether all writes wait for the end of the running fsync. */
     private volatile boolean holding;
     private volatile long lastNanos;
+    /** Whether an fsync is running on any thread, and since when. */
+    private volatile boolean syncing;
+    private volatile long begunNanos;
 
     /**
      * @param onSynced called when an fsync on the separate thread has succeeded
@@ -50,6 +53,11 @@ final class FileSync implements AutoCloseable {
     /** Whether an fsync is running on the separate thread. */
     boolean running() {
         return running;
+    }
+
+    /** For how long the present fsync has run; 0 if there is none. */
+    long runningNanos() {
+        return syncing ? clock.nanos() - begunNanos : 0;
     }
 
     /** Whether the last sync began less than a second ago. */
@@ -71,7 +79,7 @@ final class FileSync implements AutoCloseable {
 
     /** Calls fsync and waits for its end. */
     void sync(IncrementFile file) throws IOException {
-        file.sync();
+        timed(file);
         lastNanos = clock.nanos();
     }
 
@@ -90,9 +98,19 @@ final class FileSync implements AutoCloseable {
         }
     }
 
-    private void run(IncrementFile file) {
+    private void timed(IncrementFile file) throws IOException {
+        begunNanos = clock.nanos();
+        syncing = true;
         try {
             file.sync();
+        } finally {
+            syncing = false;
+        }
+    }
+
+    private void run(IncrementFile file) {
+        try {
+            timed(file);
             onSynced.run();
         } catch (IOException _) {
             // the file is marked as broken now, and the writer will find that

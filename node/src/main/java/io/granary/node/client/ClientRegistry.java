@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /** All clients that are connected now, in the order of their ids, and the limits that hold for each of them. */
 public final class ClientRegistry {
 
+    private static final long REFUSAL_LASTS_MS = 10_000;
+
     private static final long FOREIGN_WARNING_MS = 60_000;
 
     private final ConcurrentHashMap<Long, ClientSession> sessions = new ConcurrentHashMap<>();
@@ -27,6 +29,7 @@ public final class ClientRegistry {
     private final AtomicLong foreignWarnedMs = new AtomicLong();
     private final LongAdder accepted = new LongAdder();
     private final LongAdder rejected = new LongAdder();
+    private volatile long rejectedMs;
     private final LongAdder inputLimitHits = new LongAdder();
     private final LongAdder outputLimitHits = new LongAdder();
     private final LongAdder replicaErrors = new LongAdder();
@@ -58,8 +61,18 @@ public final class ClientRegistry {
             return true;
         }
         closed();
-        rejected.increment();
+        reject();
         return false;
+    }
+
+    private void reject() {
+        rejected.increment();
+        rejectedMs = nowMs();
+    }
+
+    /** Whether a client was refused in the last seconds because there were too many. */
+    public boolean refusesClients() {
+        return nowMs() - rejectedMs < REFUSAL_LASTS_MS;
     }
 
     /** Counts a connection that has been closed. */
@@ -95,7 +108,7 @@ public final class ClientRegistry {
         if (sessions.size() + passingOn < limits.clientsMax()) {
             return false;
         }
-        rejected.increment();
+        reject();
         return true;
     }
 

@@ -103,6 +103,11 @@ public final class WriteLease {
         return abandoned;
     }
 
+    /** Whether clients need the lease, and it does not hold. */
+    public boolean isMissed() {
+        return !holds(clock.nanos()) && (abandoned || !resting);
+    }
+
     /** Whether the cluster renews the lease of this term, or tries to. It does not for a replica, or for a primary that is behind. */
     public boolean leads() {
         return leads;

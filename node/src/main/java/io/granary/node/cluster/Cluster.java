@@ -1,6 +1,7 @@
 package io.granary.node.cluster;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.Hindrances;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
@@ -252,6 +253,10 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     @Override
     public ClusterView view() {
         return driver().view();
+    }
+
+    Hindrances hindrances() {
+        return driver().hindrances();
     }
 
     private GossipDriver driver() {

@@ -3,6 +3,7 @@ package io.granary.node.cluster;
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.GossipSettings;
+import io.granary.gossip.Hindrances;
 import io.granary.gossip.Input;
 import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeId;
@@ -74,6 +75,7 @@ public final class GossipDriver {
     private final CompletableFuture<Void> firstSave = new CompletableFuture<>();
     private final Map<Long, CompletableFuture<Output.Answer>> questions = new HashMap<>();
     private @Nullable Gossip machine;
+    private volatile Hindrances hindrances = Hindrances.NONE;
     private @Nullable EventForwarder events;
     private Consumer<Map<NodeId, String>> versions = _ -> { };
     private volatile Consumer<NodeId> onRestart = _ -> { };
@@ -182,6 +184,11 @@ public final class GossipDriver {
     /** The cluster as it looks now; never null once started. */
     public ClusterView view() {
         return shown.view();
+    }
+
+    /** As of the last view or tick. From any thread. */
+    Hindrances hindrances() {
+        return hindrances;
     }
 
     /** Forwards keyspace events to the nodes whose clients want them, while {@code enabled} is set. Call this before {@link #start}. */
@@ -409,6 +416,9 @@ public final class GossipDriver {
         told = input instanceof Input.Replicated(ReplicationStatus status) ? status : told;
         if (machine != null) {
             List<Output> outputs = machine.handle(nowMs(), input);
+            if (input instanceof Input.Tick || outputs.stream().anyMatch(Output.Publish.class::isInstance)) {
+                hindrances = machine.hindrances();
+            }
             outputs.forEach(this::noteLostSlots);
             outputs.forEach(this::carryOut);
         }

@@ -78,7 +78,7 @@ public final class BusyScript implements LongHold {
         return ofPrimary;
     }
 
-    boolean hasWritten() {
+    public boolean hasWritten() {
         return wrote;
     }
 

@@ -72,6 +72,11 @@ public final class ClientDelays {
         return pause != Pause.NONE;
     }
 
+    /** Whether reads are paused, too. */
+    public boolean pausesAll() {
+        return pause.all();
+    }
+
     public synchronized boolean paused(PausePurpose purpose) {
         return pauses.containsKey(purpose);
     }

@@ -21,6 +21,7 @@ final class GroupEviction {
     private final ImplicitDeletes removals;
     private final ReentrantLock turn = new ReentrantLock();
     private final LongAdder refused = new LongAdder();
+    private volatile boolean exhausted;
     private volatile CommandException full = Errors.OUT_OF_MEMORY;
 
     GroupEviction(Eviction eviction, RandomGenerator random, ImplicitDeletes removals) {
@@ -38,10 +39,17 @@ final class GroupEviction {
     boolean makeRoom(BooleanSupplier exceeded, long nowMs, BooleanSupplier outOfTime) {
         turn.lock();
         try {
-            return eviction.makeRoom(exceeded, nowMs, random, outOfTime, removals);
+            boolean room = eviction.makeRoom(exceeded, nowMs, random, outOfTime, removals);
+            exhausted = !room;
+            return room;
         } finally {
             turn.unlock();
         }
+    }
+
+    /** Whether the last eviction has ended because it found no key. */
+    boolean isExhausted() {
+        return exhausted;
     }
 
     /** Whether the latest search without success has found blessed keys. */

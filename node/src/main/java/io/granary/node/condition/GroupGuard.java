@@ -7,7 +7,12 @@ import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.MemoryGroupList;
 import io.granary.node.config.TextSetting;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
 import io.granary.node.system.Clock;
+import io.granary.node.system.HumanBytes;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.Eviction;
@@ -227,6 +232,24 @@ public final class GroupGuard {
             }
         }
         return sum;
+    }
+
+    /** Reports the groups that refuse writes because of their own limits. Writes to other groups go on. */
+    void report(ProblemReport report) {
+        for (MemoryGroup group : groups.defined()) {
+            int number = groups.numberOf(group);
+            if (isOverLimit(number) && evictions.get(number).isExhausted()) {
+                report.add(Problem.of(ProblemCode.GROUP_FULL, Effect.AT_RISK, "refuses writes to the memory group " + group.name()
+                        + ", because it is full (" + HumanBytes.of(limitBytes(group)) + ")").fact("group", group.name()));
+            }
+        }
+    }
+
+    /** Whether no group above its reserve has a key that may be evicted. */
+    boolean isExhausted() {
+        return IntStream.range(MemoryGroups.DEFAULT, MemoryGroups.NUMBERS)
+                .allMatch(number -> excess(number) <= 0 || evictions.get(number).isExhausted())
+                && !(toleratesBlessed.getAsBoolean() && leftOnlyBlessed());
     }
 
     // ---- evictions ----

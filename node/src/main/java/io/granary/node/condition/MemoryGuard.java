@@ -8,13 +8,19 @@ import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.ChoiceSetting;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
 import io.granary.node.system.Clock;
+import io.granary.node.system.HumanBytes;
 import io.granary.slots.keyspace.Eviction;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 
 /**
  * Keeps the data and the buffers of clients below {@code maxmemory}. It evicts keys as the policy says, or refuses commands
@@ -43,6 +49,9 @@ public final class MemoryGuard {
     /** The part of {@code maxmemory} that {@link #hasRoomFor} leaves to the writes of clients. */
     private static final long SPARE_DIVISOR = 32;
 
+    /** The part of {@code maxmemory} that the next write may need. */
+    private static final long NEARLY_FULL_DIVISOR = 100;
+
     private final Keyspace keyspace;
     private final NodeCondition condition;
     private final Clock clock;
@@ -60,6 +69,8 @@ public final class MemoryGuard {
     private volatile LongSupplier clients = () -> 0;
     private volatile Runnable afterEvictions = () -> { };
     private volatile long clientBytes;
+    /** Whether the last eviction has ended because it found no key. */
+    private volatile boolean exhausted;
     @GuardedBy("this")
     private long sampledMs;
 
@@ -167,13 +178,43 @@ public final class MemoryGuard {
             }
             long most = dataBytesMax();
             long end = clock.nanos() + SLICE_NANOS;
-            return eviction.makeRoom(most, nowMs, random, () -> clock.nanos() - end >= 0, removals);
+            boolean room = eviction.makeRoom(most, nowMs, random, () -> clock.nanos() - end >= 0, removals);
+            exhausted = !room;
+            return room;
         }
     }
 
     /** Evicts keys for a moment if the limit is exceeded; returns whether there is more to evict. */
     public boolean evict(long nowMs) {
         return groups.active() ? groups.evict(nowMs) : exceeded() && makeRoom(nowMs) && exceeded();
+    }
+
+    /** Reports the limits at which this primary refuses writes, or is about to. A cache that evicts keys has no problem. */
+    public void report(ProblemReport report) {
+        if (condition.replica()) {
+            return;
+        }
+        groups.report(report);
+        long most = effectiveLimit();
+        if (most == 0) {
+            return;
+        }
+        long free = dataBytesMax() - keyspace.usedMemory() - (groups.active() ? groups.unusedReserves() : 0);
+        boolean refuses = free < 0 && (groups.active() ? groups.isExhausted() : evictsNothing() || isExhausted());
+        if (refuses || free < most / NEARLY_FULL_DIVISOR && !groups.active() && evictsNothing()) {
+            String state = refuses ? "refuses writes, because its memory is full" : "will soon refuse writes, because its memory is nearly full";
+            report.addForOwnSlots(Problem.of(ProblemCode.MEMORY_FULL, refuses ? Effect.NO_WRITES : Effect.AT_RISK,
+                    state + " (" + HumanBytes.of(most) + ")").fact("maxmemory", most).fact("used-bytes", most - free));
+        }
+    }
+
+    private boolean evictsNothing() {
+        return importMode.value() || policy() == EvictionPolicy.NOEVICTION
+                || policy().onlyVolatile() && IntStream.range(0, keyspace.databases()).allMatch(database -> keyspace.expiring(database) == 0);
+    }
+
+    private boolean isExhausted() {
+        return exhausted && !(eviction.leftOnlyBlessed() && toleratesBlessed());
     }
 
     private boolean exceeded() {

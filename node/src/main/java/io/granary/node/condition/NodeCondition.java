@@ -150,6 +150,10 @@ public final class NodeCondition {
         refresh();
     }
 
+    public boolean unsaved() {
+        return unsaved;
+    }
+
     /** Whether the node searches for expired keys: DEBUG SET-ACTIVE-EXPIRE. */
     public boolean expiresActively() {
         return expiresActively;

@@ -143,6 +143,10 @@ final class Admission {
         if (reason != null) {
             return new Verdict.Refuse(reason, false);
         }
+        if (command.name().equals("PROBLEMS") && !session.transaction().open() && (!session.subscribed() || session.resp3())) {
+            // it explains pauses, evictions and all that follows here, so it waits for none of them
+            return Verdict.Run.NOW;
+        }
         CommandException busy = command.is(CommandFlag.ALLOW_BUSY) ? null : services.busyScripts().refusal(
                 session.standalone() ? services.keyspace().numbers().homeSlot(session.database()) : unit.slot());
         if (busy != null) {

@@ -33,6 +33,7 @@ public final class Faults {
     private final Runnable halt;
     private final LongAdder count = new LongAdder();
     private final AtomicLong quietUntilNanos;
+    private volatile long lastMs;
     private final AtomicBoolean ended = new AtomicBoolean();
 
     /**
@@ -51,6 +52,11 @@ public final class Faults {
     /** How many there were. */
     public long count() {
         return count.sum();
+    }
+
+    /** The Unix time of the last one; 0 if there was none. */
+    public long lastMs() {
+        return lastMs;
     }
 
     /**
@@ -87,6 +93,7 @@ public final class Faults {
 
     private void report(String where, Throwable fault, boolean fatal) {
         count.increment();
+        lastMs = clock.unixMs();
         if (fatal) {
             halt.run();
             try {

@@ -1,11 +1,7 @@
 package io.granary.node.info;
 
-import java.util.Locale;
-
 /** INFO as clients get it: fields as {@code name:value} and a line end each, a heading over each section. */
 final class InfoText implements InfoWriter {
-
-    private static final String[] UNITS = {"B", "K", "M", "G", "T", "P"};
 
     private final StringBuilder text = new StringBuilder(4096);
     private final int database;
@@ -49,20 +45,6 @@ final class InfoText implements InfoWriter {
         }
         text.append("\r\n");
         return this;
-    }
-
-    /** Bytes as Redis writes them for people, {@code 1.50M}. Source: bytesToHuman in util.c. */
-    static String human(long bytes) {
-        if (bytes < 1024) {
-            return bytes + "B";
-        }
-        double value = bytes;
-        int unit = 0;
-        while (value >= 1024 && unit < UNITS.length - 1) {
-            value /= 1024;
-            unit++;
-        }
-        return String.format(Locale.ROOT, "%.2f%s", value, UNITS[unit]);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.granary.node.info;
 
+import io.granary.node.system.HumanBytes;
 import java.util.Locale;
 
 /** Takes the fields of INFO, section by section: as text for clients, or one by one for metrics. */
@@ -50,6 +51,6 @@ public interface InfoWriter {
 
     /** Writes a size in bytes, and a second field with the size in a readable unit. */
     default InfoWriter size(String name, long bytes) {
-        return field(name, bytes).field(name + "_human", InfoText.human(bytes));
+        return field(name, bytes).field(name + "_human", HumanBytes.of(bytes));
     }
 }

@@ -5,6 +5,7 @@ import io.granary.node.condition.GroupGuard;
 import io.granary.node.config.ChoiceSetting;
 import io.granary.node.config.LongSetting;
 import io.granary.node.scripting.ScriptFigures;
+import io.granary.node.system.HumanBytes;
 import io.granary.slots.keyspace.KeyspaceStats;
 
 /** {@code # Memory}: how much is used, and how well. */
@@ -51,7 +52,7 @@ public final class MemorySection implements InfoSection {
                 .size("total_system_memory", now.system())
                 .field("used_memory_lua", scripts.evalInterpreterBytes())
                 .field("used_memory_vm_eval", scripts.evalInterpreterBytes())
-                .field("used_memory_lua_human", InfoText.human(scripts.evalInterpreterBytes()))
+                .field("used_memory_lua_human", HumanBytes.of(scripts.evalInterpreterBytes()))
                 .field("used_memory_scripts_eval", scripts.scriptBytes())
                 .field("number_of_cached_scripts", scripts.scripts())
                 .field("number_of_functions", scripts.functions())

@@ -56,6 +56,7 @@ public final class NodeConnection implements AutoCloseable {
 
         private final BlockingQueue<Frame> frames;
         private volatile @Nullable Frame end;
+        private volatile @Nullable Throwable endCause;
         private volatile Consumer<ByteBuf> guard = _ -> { };
         private final FrameDecoder decoder = new FrameDecoder(
                 (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / HEAP_PARTS_OF_REPLY), DEPTH_MAX);
@@ -103,6 +104,9 @@ public final class NodeConnection implements AutoCloseable {
         @Override
         @SuppressWarnings("deprecation") // the reason is in the queue
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            if (end == null) {
+                endCause = cause;
+            }
             end(String.valueOf(cause.getMessage()));
             context.close();
         }
@@ -178,7 +182,7 @@ public final class NodeConnection implements AutoCloseable {
     private void requireOpen() throws IOException {
         if (!isOpen()) {
             Connecting.requireNoFailure(connecting);
-            throw new IOException(CLOSED);
+            throw new IOException(CLOSED, replies.endCause);
         }
     }
 
@@ -283,7 +287,7 @@ public final class NodeConnection implements AutoCloseable {
         if (answer != null && answer == replies.end) {
             replies.frames.add(answer);
             Connecting.requireNoFailure(connecting);
-            throw new IOException(answer.text());
+            throw new IOException(answer.text(), replies.endCause);
         }
         return answer;
     }

@@ -28,6 +28,11 @@ public final class WaitProbe {
         return longest;
     }
 
+    /** The longest wait of the tasks of the last measurement that have not run yet; 0 if all have. From any thread. */
+    long stillWaitsNanos() {
+        return probes.stream().mapToLong(probe -> probe.waitedNanos == Probe.WAITING ? clock.nanos() - probe.sentNanos : 0).max().orElse(0);
+    }
+
     private final class Probe implements Runnable {
 
         private static final long WAITING = -1;
@@ -46,8 +51,8 @@ public final class WaitProbe {
             if (waited == WAITING) {
                 return clock.nanos() - sentNanos;
             }
-            waitedNanos = WAITING;
             sentNanos = clock.nanos();
+            waitedNanos = WAITING;
             try {
                 loop.execute(this);
             } catch (RejectedExecutionException _) {

@@ -14,8 +14,10 @@ public enum ProblemCode {
     LOOP_STALLED("Check whether the machine swaps or a command runs for long (SLOWLOG GET)"),
     SHUTTING_DOWN("Wait for its end, or cancel it with SHUTDOWN ABORT"),
     LOADING("Wait until the data are loaded"),
+    /** Its facts are {@code kind} (script or function) and {@code has-written}. */
     SCRIPT_BUSY("Wait for the script, or end it with SCRIPT KILL or FUNCTION KILL"),
     PAUSED("Wait for the end of the pause, or end it with CLIENT UNPAUSE"),
+    FAILOVER_WAITS("Wait for its end. Without a cluster, cancel it with FAILOVER ABORT"),
     CLIENTS_FULL("Close idle clients, or raise maxclients and the limit of open files"),
     INTERNAL_FAULT("Send us the bug report in the node's log"),
 
@@ -37,12 +39,14 @@ public enum ProblemCode {
     NO_ELECTION("Start the primary. If it is lost for good, let a replica take over"),
     /** Writes wait for the outcome of a hand-over. The node of the problem is the other end. */
     HAND_OVER_OPEN("Start the nodes of the other shard, or repair the network"),
+    /** The node of the problem is the other end. Its fact {@code direction} is {@code to} or {@code from}. */
     SLOT_OPEN("Unless a move is running, finish or revert the move"),
     /** The node of the problem is a member at whose address another node answers. */
     ADDRESS_TAKEN("Start the member, at another address if necessary. If it is lost for good, remove it from the cluster"),
-    /** The nodes of the problem do not answer on the bus. */
+    /** The node of the problem does not answer on the bus. Its fact is {@code id}. */
     NODE_UNREACHABLE("Start the node, or repair the network. If it is lost for good, remove it from the cluster"),
-    STANDALONE_UNSERVED("Start the owner of the server's slot, or repair the network to it"),
+    /** A standalone server is not served, although its slot is. Its fact {@code server} counts from 1. */
+    STANDALONE_UNSERVED("Finish or revert the move of the server's slot"),
 
     // ---- memory and files ----
 
@@ -51,25 +55,30 @@ public enum ProblemCode {
     DISK_STALLED("Check the disk of the node. If it stays slow, let a replica take over"),
     NODES_FILE_FAILED("Make room on its disk; then it continues by itself"),
     REWRITE_FAILED("Make room on its disk, and run BGREWRITEAOF"),
+    /** Its facts are {@code maxmemory} and {@code used-bytes}. */
     MEMORY_FULL("Raise maxmemory if the machine has free memory, or move slots to other primaries"),
+    /** Its fact is {@code group}. */
     GROUP_FULL("Raise the limit of the memory group, or delete some of its keys"),
 
     // ---- replication ----
 
     /** The nodes of the problem are the replicas that count and do not confirm. */
     NO_QUORUM("Start the replica, or repair the network to it. If it is lost for good, remove it from the cluster"),
+    /** Its fact is {@code in-sync}. */
     TOO_FEW_REPLICAS("Start or add replicas, or lower min-replicas-to-write"),
-    /** The node of the problem is the primary. */
+    /** The node of the problem is the primary. Its fact {@code syncing} is 1 during a full sync. */
     REPLICA_LINK("Start the primary, or correct what the cause names"),
-    /** The node of the problem is the replica. Its fact {@code waiting-bytes} says how much waited for it. */
+    /** The node of the problem is the replica. Its facts are {@code waiting-bytes} and {@code backlog-bytes}. */
     REPLICA_SLOW("Raise client-output-buffer-limit for replicas, and repl-backlog-size"),
     /** The node of the problem is the replica. Its facts are {@code maxmemory} and {@code needed-bytes}. */
     REPLICA_SMALL("Give the replica the maxmemory of its primary"),
 
     // ---- logins and certificates ----
 
+    /** The node of the problem refuses the login. */
     NODE_LOGIN("Set masteruser and masterauth to a login that the nodes accept"),
-    CERTIFICATE_REFUSED("Give all nodes certificates of an authority that all of them trust"),
+    CERTIFICATE_REFUSED("Give each node a certificate for server and client authentication, of an authority that all nodes trust"),
+    /** Its facts are {@code certificate} (server, client or CA), {@code serial} and {@code seconds-left}. */
     CERTIFICATE_EXPIRES("Replace the files of the certificate, and let the node read them"),
 
     // ---- what all nodes have in common, and features ----

@@ -3,20 +3,39 @@ package io.granary.node.problem;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /** Collects the problems of one round over all sources. */
 public final class ProblemReport {
 
+    /** @param usualForAMoment whether a healthy node has this state, too, but not for long */
+    record Entry(Problem problem, boolean usualForAMoment) {}
+
     private final Supplier<SlotSet> ownSlots;
-    private final List<Problem> problems = new ArrayList<>();
+    private final List<Entry> entries;
+    private final boolean usualForAMoment;
 
     ProblemReport(Supplier<SlotSet> ownSlots) {
+        this(ownSlots, new ArrayList<>(), false);
+    }
+
+    private ProblemReport(Supplier<SlotSet> ownSlots, List<Entry> entries, boolean usualForAMoment) {
         this.ownSlots = ownSlots;
+        this.entries = entries;
+        this.usualForAMoment = usualForAMoment;
+    }
+
+    /**
+     * The same report, for states that are usual for a moment, such as the pause of a failover. They become problems after
+     * {@link Problems#MOMENT_MS}.
+     */
+    public ProblemReport ifLasting() {
+        return new ProblemReport(ownSlots, entries, true);
     }
 
     public void add(Problem problem) {
-        problems.add(problem);
+        entries.add(new Entry(problem, usualForAMoment));
     }
 
     /**
@@ -24,13 +43,18 @@ public final class ProblemReport {
      * need it. So its problem is only a risk.
      */
     public void addForOwnSlots(Problem problem) {
-        SlotSet slots = ownSlots.get();
+        addForOwnSlots(problem, _ -> true);
+    }
+
+    /** As {@link #addForOwnSlots(Problem)}, for some of the slots. */
+    public void addForOwnSlots(Problem problem, IntPredicate hit) {
+        SlotSet slots = ownSlots.get().filter(hit);
         boolean harmless = slots.isEmpty() && problem.effect().compareTo(Effect.AT_RISK) < 0;
         add(new Problem(
                 problem.code(), harmless ? Effect.AT_RISK : problem.effect(), slots, problem.nodes(), problem.cause(), problem.facts()));
     }
 
-    List<Problem> problems() {
-        return problems;
+    List<Entry> entries() {
+        return entries;
     }
 }

@@ -17,6 +17,9 @@ public final class Problems {
     /** How often the node makes the list if no client asks for it. This is the precision of {@link Open#sinceMs}. */
     public static final long PERIOD_MS = 1000;
 
+    /** See {@link ProblemReport#ifLasting}. At least three lists in succession have the state then. */
+    public static final long MOMENT_MS = 1500;
+
     private static final Comparator<Open> WORST_FIRST =
             Comparator.comparing((Open open) -> open.problem().effect()).thenComparing(open -> open.problem().code());
 
@@ -43,6 +46,16 @@ public final class Problems {
 
     /** The present problems, the worst first. */
     public List<Open> now() {
+        sources.forEach(ProblemSource::asked);
+        return list();
+    }
+
+    /** Notes which problems have begun or ended. Called every {@link #PERIOD_MS}. */
+    public void tick() {
+        list();
+    }
+
+    private List<Open> list() {
         ProblemReport report = new ProblemReport(ownSlots);
         for (ProblemSource source : sources) {
             try {
@@ -51,18 +64,21 @@ public final class Problems {
                 faults.report("the list of problems", fault);
             }
         }
-        return dated(report.problems());
+        return dated(report.entries());
     }
 
-    private synchronized List<Open> dated(List<Problem> problems) {
+    private synchronized List<Open> dated(List<ProblemReport.Entry> entries) {
         long nowMs = clock.unixMs();
         Map<Identity, Long> lasting = new HashMap<>();
         List<Open> open = new ArrayList<>();
-        for (Problem problem : problems) {
+        for (ProblemReport.Entry entry : entries) {
+            Problem problem = entry.problem();
             Identity identity = new Identity(problem.code(), problem.nodes());
             long sinceMs = since.getOrDefault(identity, nowMs);
             lasting.put(identity, sinceMs);
-            open.add(new Open(problem, sinceMs));
+            if (!entry.usualForAMoment() || nowMs - sinceMs >= MOMENT_MS) {
+                open.add(new Open(problem, sinceMs));
+            }
         }
         since = lasting;
         open.sort(WORST_FIRST);

@@ -50,6 +50,9 @@ interface LinkOwner {
     /** Whether a write is safe on this node only when it is on disk: {@code appendfsync always}. From any thread. */
     boolean syncsEachWrite();
 
+    /** The {@code maxmemory} of this node; 0 for none. */
+    long maxMemory();
+
     /** A unit of the stream (a command or a transaction) was applied. The locks of its slots are still held. */
     void applied(MemorySegment bytes, long from, long length, int database);
 

@@ -29,6 +29,7 @@ final class PrimarySettings {
     private final BooleanSetting announced;
     private final ChoiceSetting load;
     private final LongSetting unnoticedBytes;
+    private final LongSetting maxMemory;
     private volatile Supplier<String> nodeId = () -> "";
 
     PrimarySettings(Configuration configuration) {
@@ -48,6 +49,11 @@ final class PrimarySettings {
         load = configuration.choice("repl-diskless-load");
         databases = configuration.number("cluster-databases");
         unnoticedBytes = configuration.number("loading-process-events-interval-bytes");
+        maxMemory = configuration.number("maxmemory");
+    }
+
+    long maxMemory() {
+        return maxMemory.value();
     }
 
     /**

@@ -11,14 +11,16 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import java.lang.foreign.MemorySegment;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The replication stream after the first sync. Applies its bytes on the connection's event loop, and sends acknowledgements to the
  * primary.
  *
- * <p>An acknowledgement is {@code REPLCONF ACK applied [FACK synced [FSYNC always]]}. With the last two words, the write quorum of the
- * primary counts the synced offset instead of the applied one. Other servers and release 0.2 ignore them.
+ * <p>An acknowledgement is {@code REPLCONF ACK applied [FACK synced [FSYNC always]] [MAXMEMORY bytes]}. With FSYNC, the write quorum of
+ * the primary counts the synced offset instead of the applied one. MAXMEMORY is only sent when the limit has changed. Other servers and release
+ * 0.2 ignore both.
  */
 final class PrimaryStream implements StreamFollower, AutoCloseable {
 
@@ -33,6 +35,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     /** What the last acknowledgement has said about the disk, as the next field. */
     private volatile long toldOnDisk;
     private volatile boolean toldAlways;
+    private long toldMaxMemory;
 
     PrimaryStream(PrimaryLink link, LinkOwner owner, PrimaryConnector connector, Channel channel) {
         this.link = link;
@@ -67,10 +70,15 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
         long onDisk = owner.offsetOnDisk();
         toldAlways = always;
         toldOnDisk = onDisk;
-        byte[] request = onDisk < 0 ? RequestEncoder.encode("REPLCONF", "ACK", offset)
-                : always ? RequestEncoder.encode("REPLCONF", "ACK", offset, "FACK", Long.toString(onDisk), "FSYNC", "always")
-                : RequestEncoder.encode("REPLCONF", "ACK", offset, "FACK", Long.toString(onDisk));
-        channel.writeAndFlush(Unpooled.wrappedBuffer(request), channel.voidPromise());
+        String[] words = onDisk < 0 ? new String[] {"REPLCONF", "ACK", offset}
+                : always ? new String[] {"REPLCONF", "ACK", offset, "FACK", Long.toString(onDisk), "FSYNC", "always"}
+                : new String[] {"REPLCONF", "ACK", offset, "FACK", Long.toString(onDisk)};
+        long maxMemory = owner.maxMemory();
+        if (maxMemory != toldMaxMemory) {
+            toldMaxMemory = maxMemory;
+            words = Stream.concat(Stream.of(words), Stream.of("MAXMEMORY", Long.toString(maxMemory))).toArray(String[]::new);
+        }
+        channel.writeAndFlush(Unpooled.wrappedBuffer(RequestEncoder.encode(words)), channel.voidPromise());
     }
 
     /**

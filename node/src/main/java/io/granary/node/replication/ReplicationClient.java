@@ -360,6 +360,11 @@ final class ReplicationClient implements LinkOwner {
         return replication.syncsEachWrite();
     }
 
+    @Override
+    public long maxMemory() {
+        return settings.maxMemory();
+    }
+
     /** More of the replication log is on disk. From any thread. */
     void synced() {
         PrimaryLink open = link;

@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,7 @@ public final class LibraryUpdate {
     private final UnitLog log;
     private final OwnChanges changes;
     private final NodeLog nodeLog;
+    private final List<String> refusals = new CopyOnWriteArrayList<>();
 
     /**
      * A library that a cluster has or has deleted.
@@ -57,6 +59,7 @@ public final class LibraryUpdate {
      * @return false if the libraries must be computed again
      */
     public boolean run(List<Wanted> latestFirst, BooleanSupplier valid, Consumer<Set<String>> changed) throws InterruptedException {
+        refusals.clear();
         if (latestFirst.stream().allMatch(this::isDone)) {
             return true;
         }
@@ -87,6 +90,11 @@ public final class LibraryUpdate {
         }
     }
 
+    /** The libraries of the last update that this node cannot load, as causes of problems. */
+    public List<String> refusals() {
+        return refusals;
+    }
+
     private boolean isDone(Wanted wanted) {
         FunctionLibrary present = functions.current().find(wanted.name());
         return present == null ? wanted.code() == null : Arrays.equals(present.code().bytes(), wanted.code());
@@ -103,6 +111,7 @@ public final class LibraryUpdate {
                 library = functions.load(LuaString.of(code), loaded, false, false);
             } catch (CommandException refusal) {
                 nodeLog.warning("The shared library '" + name + "' cannot be loaded on this node: " + refusal.text());
+                refusals.add("cannot load the shared library '" + name + "' (" + refusal.text() + ")");
                 return true;
             }
         }

@@ -10,6 +10,10 @@ import io.granary.node.dispatch.WritesForPrimary;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnector;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
 import io.granary.node.process.StartFailure;
 import io.granary.node.scripting.LibraryUpdate;
 import io.granary.node.scripting.Scripting;
@@ -22,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,7 +63,7 @@ public final class Agreement implements AutoCloseable {
     private volatile boolean loaded;
     private volatile boolean catchingUp;
     private volatile boolean closed;
-    private @Nullable String failure;
+    private volatile @Nullable String failure;
 
     public Agreement(
             Sharing sharing, Users users, Scripting scripting, LibraryUpdate update, NodeCondition condition, Cluster cluster,
@@ -224,6 +229,19 @@ public final class Agreement implements AutoCloseable {
             log.warning("The shared users, functions and settings cannot be saved: " + reason);
         }
         failure = reason;
+    }
+
+    /** Reports why this node, its file or another node does not have the present document. */
+    public void report(ProblemReport report) {
+        String unsaved = failure;
+        if (unsaved != null) {
+            report.add(Problem.of(ProblemCode.SHARED_STATE_UNSAVED, Effect.AT_RISK,
+                    "cannot save the shared users, functions and settings (" + unsaved + ")"));
+        }
+        nodes.failures().forEach((node, reason) -> report.add(Problem.of(ProblemCode.SHARED_STATE_APART, Effect.AT_RISK,
+                "cannot exchange users, functions and settings with " + node + " (" + reason + ")").with(List.of(node))));
+        Stream.of(settings.refusals(), users.refusals(), libraries.refusals()).flatMap(List::stream)
+                .forEach(cause -> report.add(Problem.of(ProblemCode.SHARED_STATE_REFUSED, Effect.AT_RISK, cause)));
     }
 
     /** Stops the thread. Call this before the data is freed. */

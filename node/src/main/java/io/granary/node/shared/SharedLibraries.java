@@ -87,4 +87,8 @@ final class SharedLibraries implements LibraryChanges {
         return new Wanted(entry.name(), entry.isDeleted() ? null
                 : entry.content().getFirst().getBytes(StandardCharsets.ISO_8859_1));
     }
+
+    List<String> refusals() {
+        return update.refusals();
+    }
 }

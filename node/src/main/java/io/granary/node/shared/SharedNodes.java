@@ -15,7 +15,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -63,6 +65,7 @@ final class SharedNodes {
         private long notBeforeNanos;
         private boolean running;
         private int failures;
+        private String failure = "";
     }
 
     /** @param wake called when there may be something to do */
@@ -179,9 +182,23 @@ final class SharedNodes {
         attempt.running = false;
         attempt.notBeforeNanos = clock.nanos() + RETRY_NANOS;
         attempt.failures = failure == null ? 0 : attempt.failures + 1;
+        attempt.failure = Objects.requireNonNullElse(failure, "");
         if (attempt.failures == FAILURES_LOGGED) {
             log.warning("Users, functions and settings cannot be exchanged with " + node.address() + ": " + failure);
         }
+    }
+
+    /** The reachable nodes with another document, with which the exchange fails again and again. Each address has the reason. */
+    synchronized Map<String, String> failures() {
+        Map<String, String> failures = new TreeMap<>();
+        attempts.forEach((id, attempt) -> {
+            NodeView node = attempt.failures < FAILURES_LOGGED ? null : cluster.view().node(id);
+            if (node != null && node.linked() && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL)
+                    && !sharing.document().version().equals(versions.get(id))) {
+                failures.put(node.address(), attempt.failure);
+            }
+        });
+        return failures;
     }
 
     /** Whether all nodes that can be reached have told that they have applied a document. */

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,7 @@ public final class SharedSettings {
     private final SharedUsers users;
     private final BooleanSupplier loading;
     private final NodeLog log;
+    private final List<String> refusals = new CopyOnWriteArrayList<>();
     private String applied = "";
 
     SharedSettings(Sharing sharing, Configuration configuration, SharedUsers users, BooleanSupplier loading, NodeLog log) {
@@ -99,6 +101,7 @@ public final class SharedSettings {
         if (!sharing.shares(SharedKind.SETTING) || document.version().equals(applied)) {
             return;
         }
+        refusals.clear();
         boolean complete = true;
         for (SharedEntry entry : document.entries(SharedKind.SETTING)) {
             String present = configuration.rawValue(entry.name());
@@ -128,7 +131,13 @@ public final class SharedSettings {
             }
         } catch (BadValueException refused) {
             log.warning("The shared value of " + name + " does not apply on this node: " + refused.getMessage());
+            refusals.add("cannot use the shared value of " + name + " (" + refused.getMessage() + ")");
         }
         return true;
+    }
+
+    /** What of the document does not apply on this node, as causes of problems. */
+    List<String> refusals() {
+        return refusals;
     }
 }

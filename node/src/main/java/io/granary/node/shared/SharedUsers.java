@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
 /**
@@ -24,6 +25,7 @@ public final class SharedUsers {
     private final Users users;
     private final Predicate<String> needed;
     private final NodeLog log;
+    private final List<String> refusals = new CopyOnWriteArrayList<>();
     /** The version of the document that the users have. */
     private String applied = "";
 
@@ -97,6 +99,7 @@ public final class SharedUsers {
             return;
         }
         applied = document.version();
+        refusals.clear();
         removeLeftBehind(document);
         for (SharedEntry entry : document.entries(SharedKind.USER)) {
             User user = users.find(entry.name());
@@ -122,6 +125,12 @@ public final class SharedUsers {
             users.replace(entry.name(), entry.content().getFirst());
         } catch (BadRuleException refusal) {
             log.warning("The shared rules of user '" + entry.name() + "' do not apply on this node: " + refusal.getMessage());
+            refusals.add("cannot use the shared rules of user '" + entry.name() + "' (" + refusal.getMessage() + ")");
         }
+    }
+
+    /** What of the document does not apply on this node, as causes of problems. */
+    List<String> refusals() {
+        return refusals;
     }
 }

@@ -6,6 +6,10 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.ClientSession;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.List;
@@ -47,6 +51,18 @@ public final class StandaloneServers {
         int slot = StandaloneDatabases.slotOfServer(server);
         ClusterView now = view.get();
         return now != null && now.ok() && now.isMine(slot) && !now.myself().is(NodeFlag.REPLICA) && now.migratingTo(slot) == null;
+    }
+
+    /** Reports the servers that this node owns and does not serve, among the first ones, which have a port. */
+    public void report(ProblemReport report, int servers) {
+        ClusterView now = view.get();
+        for (int server = 0; now != null && server < servers; server++) {
+            int slot = StandaloneDatabases.slotOfServer(server);
+            if (now.isMine(slot) && now.migratingTo(slot) != null) {
+                report.add(Problem.of(ProblemCode.STANDALONE_UNSERVED, Effect.NO_SERVICE,
+                        "does not serve the standalone port while its slot " + slot + " moves key by key").fact("server", server + 1));
+            }
+        }
     }
 
     /** The other node that serves a server; null if there is none at present. */

@@ -58,10 +58,6 @@ final class Credentials extends X509ExtendedKeyManager {
         }
     }
 
-    X509Certificate certificate() {
-        return chain[0];
-    }
-
     /** The certificates of a file, of which there is at least one. */
     static List<X509Certificate> certificates(Path file) throws IOException, CertificateException {
         CertificateFactory factory = CertificateFactory.getInstance("X.509");

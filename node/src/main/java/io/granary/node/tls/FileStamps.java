@@ -2,9 +2,12 @@ package io.granary.node.tls;
 
 import io.granary.node.config.Configuration;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The modification times of all files in the {@code tls-*} directives, as one text. If the text changes, a file has changed. */
 final class FileStamps {
@@ -27,8 +30,14 @@ final class FileStamps {
 
     private static String stamp(Path file) {
         try {
-            return Files.getLastModifiedTime(file) + " " + Files.size(file);
-        } catch (IOException _) {
+            if (!Files.isDirectory(file)) {
+                return Files.getLastModifiedTime(file) + " " + Files.size(file);
+            }
+            // the time of a folder does not change with the content of its files
+            try (Stream<Path> inside = Files.list(file)) {
+                return inside.filter(Files::isRegularFile).sorted().map(each -> each.getFileName() + " " + stamp(each)).collect(Collectors.joining(" "));
+            }
+        } catch (IOException | UncheckedIOException _) {
             return "missing";
         }
     }

@@ -69,6 +69,8 @@ public final class NodeTls implements AutoCloseable {
     private volatile @Nullable TlsContext context;
     /** The {@link FileStamps} of the files in the current context. */
     private volatile String loadedFiles = "";
+    /** Why the changed files could not be loaded; null if the files are those in use. */
+    private volatile @Nullable String reloadFailure;
     private long lookedNanos;
 
     public NodeTls(Configuration configuration, Clock clock, NodeLog log) {
@@ -131,6 +133,11 @@ public final class NodeTls implements AutoCloseable {
         TlsContext read = TlsContext.of(TlsSettings.of(configuration));
         context = read;
         loadedFiles = files;
+        reloadFailure = null;
+        String refusal = refusalByPeers();
+        if (refusal != null) {
+            log.warning("This node " + refusal);
+        }
         if (!read.disabledCiphers().isEmpty()) {
             log.warning("Java's security settings (jdk.tls.disabledAlgorithms) disable ciphers of tls-ciphers or tls-ciphersuites: "
                     + String.join(" ", read.disabledCiphers()));
@@ -153,14 +160,37 @@ public final class NodeTls implements AutoCloseable {
 
     private void loadChangedFiles() {
         if (FileStamps.of(configuration).equals(loadedFiles)) {
+            reloadFailure = null;
             return;
         }
         try {
-            load();
+            read();
             log.notice("The files for TLS have changed, and were loaded again");
-        } catch (BadValueException _) {
+        } catch (TlsFailure failure) {
             // Perhaps only one of two files was replaced so far. The old files stay in use until the next check.
+            reloadFailure = String.valueOf(failure.getMessage());
+            log.warning(String.valueOf(failure.getMessage()));
         }
+    }
+
+    @Nullable String reloadFailure() {
+        return reloadFailure;
+    }
+
+    /**
+     * Why the other nodes of the cluster will refuse the certificates of this one, if they trust the same authorities. The text continues
+     * the node's name. Null if they will not.
+     */
+    @Nullable String refusalByPeers() {
+        TlsContext known = context;
+        if (known == null || !configuration.flag("cluster-enabled").value() || !forCluster() && !forReplication()) {
+            return null;
+        }
+        String asServer = known.refusal(false);
+        String asClient = forCluster() || !clientCertificates.is("no") ? known.refusal(true) : null;
+        String beginning = "has a certificate that other nodes will refuse ";
+        return asServer != null ? beginning + "when they connect (" + asServer + ")"
+                : asClient != null ? beginning + "when it connects (" + asClient + "). It needs one for clients, or tls-client-cert-file" : null;
     }
 
     /** The certificates for new connections; null if no connection uses TLS. */

@@ -44,6 +44,8 @@ final class TlsContext {
     private final boolean prefersServerCiphers;
     private final boolean resumesSessions;
     private final Certificates certificates;
+    private final @Nullable String serverRefusal;
+    private final @Nullable String clientRefusal;
 
     private TlsContext(TlsSettings settings) throws TlsFailure, GeneralSecurityException {
         WholeChainTrust trusted = Authorities.trusted(settings.authorityFile(), settings.authorityFolder());
@@ -54,7 +56,9 @@ final class TlsContext {
         Credentials shown = outgoing == null ? credentials
                 : Credentials.read(outgoing.certificate(), outgoing.key(), outgoing.password());
         client = context(shown, trusted);
-        certificates = Certificates.of(credentials.certificate(), shown.certificate(), trusted.certificates());
+        certificates = Certificates.of(List.of(credentials.chain()), List.of(shown.chain()), trusted.certificates());
+        serverRefusal = trusted.refusal(credentials.chain(), false);
+        clientRefusal = trusted.refusal(shown.chain(), true);
         List<String> supported = Arrays.asList(server.getSupportedSSLParameters().getCipherSuites());
         suites = suites(settings).stream().filter(supported::contains).toArray(String[]::new);
         disabledCiphers = disabledCiphers(settings, supported);
@@ -137,6 +141,11 @@ final class TlsContext {
 
     Certificates certificates() {
         return certificates;
+    }
+
+    /** Why a node with the same authorities would refuse this one as a client, or as a server; null if it would not. */
+    @Nullable String refusal(boolean asClient) {
+        return asClient ? clientRefusal : serverRefusal;
     }
 
     /** Called once a second, by one thread. */

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class WholeChainTrust extends X509ExtendedTrustManager {
 
+    /** What Java passes as the kind of the key exchange in TLS 1.3. */
+    private static final String KIND_OF_TLS_1_3 = "UNKNOWN";
+
     private final Collection<X509Certificate> bundle;
     private final Set<X509Certificate> roots;
     private volatile @Nullable Current current;
@@ -90,6 +93,20 @@ final class WholeChainTrust extends X509ExtendedTrustManager {
             return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
         } catch (InvalidAlgorithmParameterException | NoSuchAlgorithmException e) {
             throw new CertificateException(e);
+        }
+    }
+
+    /** Why a chain is not trusted now, as that of a client or a server; null if it is. */
+    @Nullable String refusal(X509Certificate[] chain, boolean ofClient) {
+        try {
+            if (ofClient) {
+                checkClientTrusted(chain, KIND_OF_TLS_1_3);
+            } else {
+                checkServerTrusted(chain, KIND_OF_TLS_1_3);
+            }
+            return null;
+        } catch (CertificateException refused) {
+            return String.valueOf(refused.getMessage());
         }
     }
 

@@ -27,6 +27,12 @@ public final class Wire implements AutoCloseable {
         this.socket = socket;
     }
 
+    /** A client on a connection that the test has opened, such as one with TLS. */
+    public static Wire over(Socket socket) throws SocketException {
+        socket.setSoTimeout(REPLY_MS_MAX);
+        return new Wire(socket);
+    }
+
     public static Wire to(LiveServer server) {
         return to(server.port());
     }

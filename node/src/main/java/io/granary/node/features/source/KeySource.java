@@ -2,6 +2,10 @@ package io.granary.node.features.source;
 
 import io.granary.node.info.InfoWriter.Part;
 import io.granary.node.log.NodeLog;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
 import io.granary.slots.command.CommandException;
 import io.granary.sources.Backend;
 import io.granary.sources.SourceDefinition;
@@ -145,6 +149,15 @@ final class KeySource {
 
     void paused(boolean on) {
         paused = on;
+    }
+
+    /** Reports that it is paused or does not work. Only the requests for its keys suffer. */
+    void report(ProblemReport report) {
+        String reason = breaker.reason();
+        if (paused || reason != null) {
+            report.ifLasting().add(Problem.of(ProblemCode.SOURCE_FAILED, paused ? Effect.NONE : Effect.AT_RISK, "cannot use the source "
+                    + definition.name() + (paused ? ", which is paused" : " (" + reason + ")")).fact("source", definition.name()));
+        }
     }
 
     /** What has become of its loads and changes. */

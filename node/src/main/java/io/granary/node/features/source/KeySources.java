@@ -14,6 +14,7 @@ import io.granary.node.features.NodeFeature;
 import io.granary.node.features.source.SourceList.Found;
 import io.granary.node.info.InfoSection;
 import io.granary.node.log.NodeLog;
+import io.granary.node.problem.ProblemReport;
 import io.granary.node.process.StartFailure;
 import io.granary.node.routing.Endpoints;
 import io.granary.node.system.Clock;
@@ -96,6 +97,11 @@ public final class KeySources implements NodeFeature, SourcedKeys {
     @Override
     public List<Command<NodeCall>> commands() {
         return new SourceCommands(this).table();
+    }
+
+    @Override
+    public void report(ProblemReport report) {
+        all().forEach(source -> source.report(report));
     }
 
     @Override

@@ -15,6 +15,10 @@ import io.granary.node.fault.Faults;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.log.NodeLog;
 import io.granary.node.priority.ThreadPriority;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
 import io.granary.node.system.Clock;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Command;
@@ -25,6 +29,7 @@ import io.granary.slots.command.Group;
 import io.granary.slots.keyspace.FlushedKeys;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -99,6 +104,17 @@ public final class FlushUndo implements NodeFeature {
     @Override
     public void schedule(Tasks tasks) {
         tasks.every(PERIOD_MS, "deleted keys that may come back", this::tick);
+    }
+
+    /** A primary that has as many keys again was filled on purpose, for example from a backup. */
+    @Override
+    public void report(ProblemReport report) {
+        long keys = flushed.keys();
+        if (keys > 0 && !condition.replica() && keys > keyspace.size()) {
+            report.add(Problem.of(ProblemCode.KEYS_FLUSHED, Effect.NONE, String.format(Locale.ROOT,
+                            "has just deleted %,d %s with FLUSHALL or FLUSHDB", keys, keys == 1 ? "key" : "keys"))
+                    .fact("keys", keys).fact("bytes", flushed.bytes()));
+        }
     }
 
     @Override

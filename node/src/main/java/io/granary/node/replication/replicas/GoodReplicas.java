@@ -45,6 +45,10 @@ final class GoodReplicas {
         return news;
     }
 
+    boolean lacksQuorum() {
+        return lacksQuorum;
+    }
+
     int count() {
         return count;
     }

@@ -33,6 +33,7 @@ final class ReplicaCapabilities {
     private volatile boolean ofValkey9;
     private volatile FeatureLevel level = FeatureLevel.BASE;
     private volatile int databases = 1;
+    private volatile long maxMemory;
     private volatile WriteQuorum.@Nullable Follower identity;
 
     /** The address that the replica has announced; empty if it has announced none. */
@@ -115,6 +116,14 @@ final class ReplicaCapabilities {
      */
     int databases() {
         return databases;
+    }
+
+    long maxMemory() {
+        return maxMemory;
+    }
+
+    void maxMemory(long bytes) {
+        maxMemory = Math.max(0, bytes);
     }
 
     /** Whether the replica understands CLUSTER SETSLOT in the stream: {@code capa setslot}, or Valkey 8. */

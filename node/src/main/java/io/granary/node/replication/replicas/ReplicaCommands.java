@@ -253,6 +253,9 @@ public final class ReplicaCommands {
             boolean always = fsynced && call.argc() > argument + 4 && call.is(argument + 3, "FSYNC") && call.is(argument + 4, "ALWAYS");
             try {
                 link.acknowledge(call.integerArg(argument), fsynced ? call.integerArg(argument + 2) : 0, always);
+                if (call.argc() > argument + 2 && call.is(call.argc() - 2, "MAXMEMORY")) {
+                    link.terms().maxMemory(call.integerArg(call.argc() - 1));
+                }
             } catch (CommandException _) {
                 // an invalid number is ignored
             }

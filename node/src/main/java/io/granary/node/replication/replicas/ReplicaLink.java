@@ -157,7 +157,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     }
 
     /** The name of the replica in the server's log. */
-    String name() {
+    public String name() {
         return address() + ":" + (port() == 0 ? "<unknown-replica-port>" : String.valueOf(port()));
     }
 
@@ -201,6 +201,11 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     @Override
     public long lagSeconds() {
         return phase == Phase.ONLINE ? TimeUnit.NANOSECONDS.toSeconds(replicas.nanos() - heardNanos) : 0;
+    }
+
+    /** The {@code maxmemory} of the replica; 0 if it has none, or has not told it. */
+    public long maxMemory() {
+        return terms.maxMemory();
     }
 
     boolean timedOut(long timeoutNanos) {

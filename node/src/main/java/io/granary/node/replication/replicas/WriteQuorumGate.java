@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,19 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
 
     /** An idle replica acknowledges its offset once a second. So this node waits at least this long before it refuses writes. */
     private static final long PATIENCE_MS_LEAST = 2500;
+
+    /** A replica that is silent for so long has missed an acknowledgement. */
+    private static final long SILENT_SECONDS = 2;
+    private static final long STUCK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /**
+     * Why writes are not confirmed, or the next one would not be.
+     *
+     * @param silent the addresses of the counted replicas that do not confirm
+     * @param unconfirmed whether the log has entries that too few replicas have
+     * @param refusing whether writes are refused at once
+     */
+    public record Shortfall(List<String> silent, boolean unconfirmed, boolean refusing) {}
 
     private final Supplier<@Nullable ClusterView> view;
     private final Supplier<@Nullable CountedReplicas> before;
@@ -62,6 +76,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     /** Also false while no replica counts. */
     private volatile boolean delaysReplies;
     private volatile int counted;
+    private volatile @Nullable Shortfall shortfall;
 
     /**
      * @param view null outside of a cluster
@@ -118,6 +133,25 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         return counted;
     }
 
+    /** As of the last {@link #look}; null if enough replicas confirm writes. */
+    public @Nullable Shortfall shortfall() {
+        return shortfall;
+    }
+
+    private @Nullable Shortfall shortfall(ClusterView now) {
+        boolean stalled = stuck && clock.nanos() - stuckSinceNanos >= STUCK_NANOS;
+        Predicate<NodeId> confirms = node -> {
+            ReplicaLink link = link(node);
+            return link != null && link.lagSeconds() < SILENT_SECONDS && (!stalled || link.safeOffset() > quorum.reached());
+        };
+        if (!good.lacksQuorum() && quorum.isMetBy(confirms)) {
+            return null;
+        }
+        return new Shortfall(
+                now.nodes().stream().filter(node -> quorum.counts(node.id()) && !confirms.test(node.id())).map(NodeView::address).toList(),
+                stuck, good.lacksQuorum());
+    }
+
     /** Whether replies have waited for a replica since the last {@link #look}. */
     boolean isStuck() {
         synchronized (quorum) {
@@ -157,6 +191,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
             counted = quorum.counted();
             questions.waiting();
             complain();
+            shortfall = shortfall(now);
         }
     }
 
@@ -173,6 +208,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
             gate.get().onWaitingForReplicas(() -> { });
             quorum.end();
             counted = 0;
+            shortfall = null;
             lacks(false);
         }
     }
@@ -240,13 +276,19 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
 
     @Override
     public long acknowledged(NodeId replica) {
+        ReplicaLink link = link(replica);
+        return link == null ? 0 : link.safeOffset();
+    }
+
+    /** Null if the replica is not online. */
+    private @Nullable ReplicaLink link(NodeId replica) {
         for (ReplicaLink each : replicas.get()) {
             WriteQuorum.Follower identity = each.identity();
             if (identity != null && identity.node().equals(replica) && each.isOnline()) {
-                return each.safeOffset();
+                return each;
             }
         }
-        return 0;
+        return null;
     }
 
     @Override

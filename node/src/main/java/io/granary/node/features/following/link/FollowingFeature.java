@@ -7,6 +7,7 @@ import io.granary.node.features.following.FollowedCommand;
 import io.granary.node.features.following.Following;
 import io.granary.node.features.following.PlanChanges;
 import io.granary.node.info.InfoSection;
+import io.granary.node.problem.ProblemReport;
 import io.granary.persistence.disk.Disk;
 import io.granary.slots.command.Command;
 import java.util.List;
@@ -19,6 +20,7 @@ public final class FollowingFeature implements NodeFeature {
     private final LinkServices services;
     private final Runner runner;
     private final FollowCommands commands;
+    private final FollowingSection section;
 
     public FollowingFeature(boolean clustered, Following following, FollowedCommand followed, LinkServices services, Disk disk) {
         this.clustered = clustered;
@@ -27,6 +29,7 @@ public final class FollowingFeature implements NodeFeature {
         PlanChanges plans = new PlanChanges(following, services.view(), services.nodes(), services.clock(), services.log());
         runner = new Runner(services, disk, services.configuration().directory().resolve("following"), following::inForce, plans::end);
         commands = new FollowCommands(clustered, following, plans, followed, new LinkReports(following::plan, runner, services)::run);
+        section = new FollowingSection(following::inForce, runner);
     }
 
     @Override
@@ -36,7 +39,12 @@ public final class FollowingFeature implements NodeFeature {
 
     @Override
     public List<InfoSection> sections() {
-        return List.of(new FollowingSection(following::inForce, runner));
+        return List.of(section);
+    }
+
+    @Override
+    public void report(ProblemReport report) {
+        section.report(report);
     }
 
     @Override

@@ -3,6 +3,10 @@ package io.granary.node.features.following.link;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.info.InfoSection;
 import io.granary.node.info.InfoWriter;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -44,12 +48,27 @@ final class FollowingSection implements InfoSection {
             return;
         }
         List<LinkStatus> links = runner.links().stream().map(Link::status).toList();
-        String problem = links.isEmpty() ? runner.problem() : problem(links);
+        String problem = problemOfRunner(links);
         boolean lagIsKnown = links.stream().allMatch(link -> link.phase() == LinkStatus.Phase.FOLLOWING && link.lagMs() != Lag.UNKNOWN);
         out.field("following_source", plan.host() + ":" + plan.port())
                 .field("following_up", problem == null)
                 .field("following_lag_ms", lagIsKnown ? links.stream().mapToLong(LinkStatus::lagMs).max().orElse(Lag.UNKNOWN) : Lag.UNKNOWN)
                 .field("following_problem", problem == null ? "" : problem.replaceAll("[\r\n]", " "));
+    }
+
+    /** Reports a following that stands still. */
+    void report(ProblemReport report) {
+        FollowPlan plan = inForce.get();
+        String problem = plan == null || !runner.runs(plan) ? null : problemOfRunner(runner.links().stream().map(Link::status).toList());
+        if (plan != null && problem != null) {
+            String source = plan.host() + ":" + plan.port();
+            report.add(Problem.of(ProblemCode.FOLLOWING_STALLED, Effect.AT_RISK,
+                    "does not keep up with " + source + ", which the cluster follows: " + problem).fact("source", source));
+        }
+    }
+
+    private @Nullable String problemOfRunner(List<LinkStatus> links) {
+        return links.isEmpty() ? runner.problem() : problem(links);
     }
 
     /** Why the first link that does not keep up fails to do so; null if all keep up. */

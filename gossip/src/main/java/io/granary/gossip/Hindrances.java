@@ -1,0 +1,18 @@
+package io.granary.gossip;
+
+import java.util.List;
+
+/**
+ * What keeps this node from serving, voting or being elected, as far as a {@link ClusterView} does not show it.
+ *
+ * @param behind whether this primary has started without all of its data, and serves no client
+ * @param awaited the nodes for which it waits then, because they may have more
+ * @param confirming whether this primary waits for a majority to confirm its slots
+ * @param contested whether a replica of this primary was voted for, so that the primary has no lease until the election is resolved
+ * @param election why this replica has not replaced its failed primary; empty if its primary has not failed
+ * @param unsaved why the nodes file cannot be saved; empty if it can
+ */
+public record Hindrances(boolean behind, List<NodeId> awaited, boolean confirming, boolean contested, String election, String unsaved) {
+
+    public static final Hindrances NONE = new Hindrances(false, List.of(), false, false, "", "");
+}

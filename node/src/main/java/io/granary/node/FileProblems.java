@@ -1,0 +1,67 @@
+package io.granary.node;
+
+import io.granary.node.aof.AofFigures;
+import io.granary.node.aof.AppendOnlyFile;
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
+import io.granary.node.problem.ProblemSource;
+import io.granary.node.snapshot.Persistence;
+import io.granary.node.snapshot.PersistenceFigures;
+import io.granary.node.snapshot.SaveState;
+import io.granary.node.system.Clock;
+import java.util.Locale;
+
+/** The problems with the files of the data: the node loads them, or cannot write them. */
+final class FileProblems implements ProblemSource {
+
+    /** As long as {@code appendfsync everysec} lets writes go on beside an fsync. */
+    private static final long SYNC_MS_MAX = 2000;
+
+    private final NodeCondition condition;
+    private final Clock clock;
+    private final Persistence persistence;
+    private final AppendOnlyFile appendOnlyFile;
+
+    FileProblems(Foundation base, Copies copies) {
+        condition = base.condition();
+        clock = base.clock();
+        persistence = copies.persistence();
+        appendOnlyFile = copies.appendOnlyFile();
+    }
+
+    @Override
+    public void report(ProblemReport report) {
+        if (condition.loading()) {
+            report.addForOwnSlots(Problem.of(ProblemCode.LOADING, Effect.NO_SERVICE, "is loading its data" + progress()));
+        }
+        SaveState saves = persistence.saves().state();
+        if (saves.failing()) {
+            failed(report, ProblemCode.SAVE_FAILED, condition.unsaved(), "could not save its data (" + saves.failure() + ")");
+        }
+        AofFigures aof = appendOnlyFile.figures();
+        if (!aof.writeFailure().isEmpty()) {
+            failed(report, ProblemCode.AOF_FAILED, true, "cannot write its append-only file (" + aof.writeFailure() + ")");
+        } else if (aof.enabled() && aof.lastRewriteFailed()) {
+            failed(report, ProblemCode.REWRITE_FAILED, false, "could not rewrite its append-only file");
+        }
+        long syncMs = appendOnlyFile.syncMs();
+        if (syncMs >= SYNC_MS_MAX) {
+            report.addForOwnSlots(Problem.of(ProblemCode.DISK_STALLED, Effect.NO_WRITES,
+                    "delays writes, because its disk has not finished an fsync for " + syncMs / 1000 + " s"));
+        }
+    }
+
+    private String progress() {
+        PersistenceFigures now = PersistenceFigures.of(persistence, clock.unixMs());
+        return now.bytesToLoad() == 0 ? ""
+                : String.format(Locale.ROOT, " (%.0f %%, about %d s left)", now.loadedPercent(), now.loadSecondsLeft());
+    }
+
+    private void failed(ProblemReport report, ProblemCode code, boolean refusesWrites, String cause) {
+        report.addForOwnSlots(refusesWrites && !condition.replica() ? Problem.of(code, Effect.NO_WRITES, "refuses writes, because it " + cause)
+                : Problem.of(code, Effect.AT_RISK, cause));
+    }
+}

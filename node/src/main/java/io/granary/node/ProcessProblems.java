@@ -1,0 +1,82 @@
+package io.granary.node;
+
+import io.granary.node.client.ClientRegistry;
+import io.granary.node.condition.BusyScript;
+import io.granary.node.condition.BusyScripts;
+import io.granary.node.condition.ClientDelays;
+import io.granary.node.condition.ClientDelays.PausePurpose;
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
+import io.granary.node.problem.ProblemSource;
+import java.util.concurrent.TimeUnit;
+
+/** The problems of the node's process: it is halted, paused or busy, or takes no more clients. */
+final class ProcessProblems implements ProblemSource {
+
+    private static final long FAULT_SHOWN_MS = TimeUnit.HOURS.toMillis(1);
+
+    private final Foundation base;
+    private final NodeCondition condition;
+    private final BusyScripts scripts;
+    private final ClientRegistry registry;
+
+    ProcessProblems(Foundation base, Clients clients) {
+        this.base = base;
+        condition = base.condition();
+        scripts = clients.busyScripts();
+        registry = clients.registry();
+    }
+
+    @Override
+    public void report(ProblemReport report) {
+        if (condition.halted()) {
+            report.addForOwnSlots(Problem.of(ProblemCode.HALTED, Effect.NO_SERVICE, "has stopped after an internal fault"));
+        } else if (base.clock().unixMs() - base.faults().lastMs() < FAULT_SHOWN_MS) {
+            report.add(Problem.of(ProblemCode.INTERNAL_FAULT, Effect.NONE, "has had an internal fault in the last hour, and goes on"));
+        }
+        if (condition.arriving()) {
+            report.ifLasting().addForOwnSlots(Problem.of(ProblemCode.ARRIVING, Effect.NO_SERVICE,
+                    "serves no client before it has the users, functions and settings of its cluster"));
+        }
+        if (registry.refusesClients()) {
+            report.add(Problem.of(ProblemCode.CLIENTS_FULL, Effect.AT_RISK,
+                    "refuses new clients, because it has reached maxclients or its limit of open files"));
+        }
+        script(report);
+        if (condition.paused()) {
+            pauses(report);
+        }
+    }
+
+    private void script(ProblemReport report) {
+        BusyScript script = scripts.first();
+        if (script != null) {
+            long seconds = TimeUnit.NANOSECONDS.toSeconds(base.clock().nanos() - script.startedNanos());
+            String kind = script.isFunction() ? "function" : "script";
+            report.addForOwnSlots(
+                    Problem.of(ProblemCode.SCRIPT_BUSY, Effect.NO_SERVICE,
+                            "refuses commands, because the " + kind + " " + script.name() + " has run for " + seconds + " s")
+                            .fact("kind", kind).fact("has-written", script.hasWritten() ? 1 : 0),
+                    slot -> scripts.refusal(slot) != null);
+        }
+    }
+
+    private void pauses(ProblemReport report) {
+        ClientDelays delays = condition.delays();
+        Effect effect = delays.pausesAll() || condition.linearizable() && condition.handsOver() ? Effect.NO_SERVICE : Effect.NO_WRITES;
+        String delayed = effect == Effect.NO_SERVICE ? "delays all commands" : "delays writes";
+        if (delays.paused(PausePurpose.OPERATOR)) {
+            report.addForOwnSlots(Problem.of(ProblemCode.PAUSED, effect, delayed + ", because a client has sent CLIENT PAUSE"));
+        }
+        if (delays.paused(PausePurpose.SHUTDOWN)) {
+            report.addForOwnSlots(Problem.of(ProblemCode.SHUTTING_DOWN, effect, delayed + ", and shuts down when its replicas have all data"));
+        }
+        if (delays.paused(PausePurpose.FAILOVER)) {
+            report.ifLasting().addForOwnSlots(
+                    Problem.of(ProblemCode.FAILOVER_WAITS, effect, delayed + ", until a replica has caught up and takes over"));
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package io.granary.node;
+
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.config.LongSetting;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
+import io.granary.node.problem.ProblemSource;
+import io.granary.node.replication.ReplicaFigures;
+import io.granary.node.replication.Replication;
+import io.granary.node.replication.replicas.ReplicaLink;
+import io.granary.node.replication.replicas.Replicas;
+import io.granary.node.replication.replicas.WriteQuorumGate;
+import io.granary.node.system.HumanBytes;
+import io.granary.slots.keyspace.Keyspace;
+import java.util.List;
+
+/** The problems between this node and its primary or its replicas. */
+final class ReplicationProblems implements ProblemSource {
+
+    private final Replication replication;
+    private final Replicas replicas;
+    private final NodeCondition condition;
+    private final Keyspace keyspace;
+    private final LongSetting replicasWanted;
+    private final LongSetting backlogBytes;
+    private final LongSetting maxmemory;
+
+    ReplicationProblems(Foundation base, Storage storage, Copies copies) {
+        replication = copies.replication();
+        replicas = copies.replicas();
+        condition = base.condition();
+        keyspace = storage.keyspace();
+        replicasWanted = base.configuration().number("min-replicas-to-write");
+        backlogBytes = base.configuration().number("repl-backlog-size");
+        maxmemory = base.configuration().number("maxmemory");
+    }
+
+    @Override
+    public void report(ProblemReport report) {
+        ReplicaFigures own = ReplicaFigures.of(replication);
+        if (own == null) {
+            refusedWrites(report);
+        } else if (!own.linkUp()) {
+            String reason = !own.downReason().isEmpty() ? ": " + own.downReason() : own.sync() != null ? " yet: it receives all data" : "";
+            report.add(Problem.of(ProblemCode.REPLICA_LINK, Effect.AT_RISK, "has no link to its primary" + reason)
+                    .with(List.of(own.primaryHost() + ":" + own.primaryPort())).fact("syncing", own.sync() == null ? 0 : 1));
+        }
+        replicas.tooSlow().forEach((name, bytes) -> slow(report, name, bytes));
+        replicas.links().forEach(link -> small(report, link));
+    }
+
+    private void refusedWrites(ProblemReport report) {
+        WriteQuorumGate.Shortfall shortfall = replicas.quorum().shortfall();
+        if (shortfall != null) {
+            List<String> silent = shortfall.silent();
+            String reason = silent.isEmpty() ? "no replica in another availability zone can confirm them"
+                    : String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do") + " not confirm them";
+            (shortfall.refusing() ? report : report.ifLasting()).addForOwnSlots(Problem.of(
+                    ProblemCode.NO_QUORUM, shortfall.unconfirmed() && condition.linearizable() ? Effect.NO_SERVICE : Effect.NO_WRITES,
+                    "refuses writes, because " + reason + " (cluster-write-quorum)").with(silent));
+        }
+        if (replicas.good() < replicasWanted.value()) {
+            report.addForOwnSlots(Problem.of(ProblemCode.TOO_FEW_REPLICAS, Effect.NO_WRITES, "refuses writes, because "
+                    + replicas.good() + " of its replicas are in sync, and min-replicas-to-write is " + replicasWanted.value())
+                    .fact("in-sync", replicas.good()));
+        }
+    }
+
+    private void slow(ProblemReport report, String replica, long waitingBytes) {
+        boolean online = replicas.links().stream().anyMatch(link -> link.isOnline() && link.name().equals(replica));
+        report.add(Problem.of(ProblemCode.REPLICA_SLOW, online ? Effect.NONE : Effect.AT_RISK,
+                        "sends all data to " + replica + " again and again, because clients write faster than this replica receives")
+                .with(List.of(replica)).fact("waiting-bytes", waitingBytes).fact("backlog-bytes", backlogBytes.value()));
+    }
+
+    private void small(ProblemReport report, ReplicaLink replica) {
+        long limit = replica.maxMemory();
+        if (limit == 0) {
+            return;
+        }
+        long used = keyspace.usedMemory();
+        long needed = maxmemory.value() == 0 ? used : maxmemory.value();
+        if (limit < needed) {
+            String cause = "has a replica with less memory: " + replica.name() + " has maxmemory " + HumanBytes.of(limit) + (used > limit
+                    ? " for " + HumanBytes.of(used) + " of data. After a failover it would evict keys or refuse writes"
+                    : ", not " + HumanBytes.of(needed));
+            report.ifLasting().add(Problem.of(ProblemCode.REPLICA_SMALL, used > limit ? Effect.AT_RISK : Effect.NONE, cause)
+                    .with(List.of(replica.name())).fact("maxmemory", limit).fact("needed-bytes", needed));
+        }
+    }
+}

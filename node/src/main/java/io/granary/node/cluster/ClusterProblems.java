@@ -1,0 +1,164 @@
+package io.granary.node.cluster;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.HandOvers;
+import io.granary.gossip.Hindrances;
+import io.granary.gossip.NodeFlag;
+import io.granary.gossip.NodeId;
+import io.granary.gossip.NodeView;
+import io.granary.node.client.WriteLease;
+import io.granary.node.condition.NodeCondition;
+import io.granary.node.config.BooleanSetting;
+import io.granary.node.config.Configuration;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
+import io.granary.node.problem.ProblemSource;
+import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** The problems of this node in its cluster: why it or another node serves no clients, and which nodes and slots are not as they should be. */
+public final class ClusterProblems implements ProblemSource {
+
+    private final Cluster cluster;
+    private final WriteLease lease;
+    private final NodeCondition condition;
+    private final BooleanSetting readsWhenDown;
+
+    public ClusterProblems(Cluster cluster, WriteLease lease, NodeCondition condition, Configuration configuration) {
+        this.cluster = cluster;
+        this.lease = lease;
+        this.condition = condition;
+        readsWhenDown = configuration.flag("cluster-allow-reads-when-down");
+    }
+
+    @Override
+    public void report(ProblemReport report) {
+        ClusterView view = cluster.viewIfPresent();
+        if (view == null) {
+            return;
+        }
+        Hindrances hindrances = cluster.hindrances();
+        if (view.size() == 0) {
+            report.add(Problem.of(ProblemCode.NO_CLUSTER, Effect.NO_SERVICE, "serves no client, because no slot has an owner").in(SlotSet.ALL));
+        } else {
+            ownSlots(report, view, hindrances);
+            otherSlots(report, view);
+        }
+        for (NodeView node : view.nodes()) {
+            if (isSilent(node)) {
+                report.add(Problem.of(ProblemCode.NODE_UNREACHABLE, Effect.AT_RISK, "gets no answer from " + node.address() + " on the bus")
+                        .with(addresses(Stream.of(node))).fact("id", node.id().hex()));
+            }
+        }
+        if (!hindrances.election().isEmpty()) {
+            report.ifLasting().add(Problem.of(ProblemCode.NO_ELECTION, Effect.AT_RISK, "does not replace its failed primary: "
+                    + hindrances.election()).with(addresses(known(view, Stream.ofNullable(view.myself().primary())))));
+        }
+        if (!hindrances.unsaved().isEmpty()) {
+            report.add(Problem.of(ProblemCode.NODES_FILE_FAILED, Effect.AT_RISK,
+                    "takes no part in elections and moves of slots, because it cannot write its nodes file (" + hindrances.unsaved() + ")"));
+        }
+        handOvers(report, view);
+        openSlots(report, view.migrating(), "migrates", "to");
+        openSlots(report, view.importing(), "imports", "from");
+    }
+
+    /** The first reason for which this node doubts that its slots are still its own. */
+    private void ownSlots(ProblemReport report, ClusterView view, Hindrances hindrances) {
+        List<String> silent = addresses(view.nodes().stream().filter(node -> isSilent(node) && !view.ownedBy(node).isEmpty()));
+        int reachable = view.size() - silent.size();
+        if (reachable <= view.size() / 2) {
+            report.addForOwnSlots(Problem.of(ProblemCode.NO_MAJORITY, whenDown(false),
+                    "serves no client, because it reaches only " + reachable + " of " + view.size() + " primaries").with(silent));
+        }
+        if (hindrances.behind()) {
+            List<NodeView> awaited = known(view, hindrances.awaited().stream()).toList();
+            report.addForOwnSlots(Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(false), "has started without all of its data, and waits for "
+                            + (awaited.isEmpty() ? "a replica" : String.join(" and ", addresses(awaited.stream()))) + ", which may have more")
+                    .with(addresses(awaited.stream().filter(node -> isSilent(node) || !node.linked()))));
+        } else if (reachable > view.size() / 2 && hindrances.confirming()) {
+            report.addForOwnSlots(Problem.of(ProblemCode.UNCONFIRMED_SLOTS, whenDown(false),
+                    "serves no client before a majority of the primaries has confirmed its slots"));
+        } else if (view.ok() && lease.leads() && (hindrances.contested() || lease.isMissed())) {
+            (lease.abandoned() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_LEASE, withoutWrites(),
+                    "confirms no write, because " + (hindrances.contested() ? "a replica was voted for, and may have replaced it"
+                            : "a majority of the primaries does not renew its write lease")).with(silent));
+        }
+    }
+
+    /** The slots that no node serves. With {@code cluster-require-full-coverage}, they stop the slots of this node, too. */
+    private void otherSlots(ProblemReport report, ClusterView view) {
+        List<ClusterView.OwnedRange> ranges = view.ranges();
+        if (ranges.stream().mapToInt(range -> range.last() - range.first() + 1).sum() < Slot.COUNT) {
+            SlotSet free = SlotSet.ALL.filter(slot -> view.owner(slot) == null);
+            unserved(report, view, Problem.of(ProblemCode.SLOTS_UNOWNED, Effect.NO_SERVICE, "knows no owner of " + counted(free)).in(free));
+        }
+        ranges.stream().map(ClusterView.OwnedRange::owner).filter(owner -> owner.is(NodeFlag.FAIL)).distinct().forEach(owner -> {
+            SlotSet slots = view.ownedBy(owner);
+            unserved(report, view, Problem.of(ProblemCode.SHARD_FAILED, Effect.NO_SERVICE,
+                            "knows that " + owner.address() + " has failed with " + counted(slots) + ", and no replica has taken over")
+                    .in(slots).with(addresses(Stream.concat(Stream.of(owner), view.replicasOf(owner.id()).stream()))));
+        });
+    }
+
+    private void unserved(ProblemReport report, ClusterView view, Problem problem) {
+        SlotSet stopped = view.ok() ? SlotSet.EMPTY : view.ownedBy(view.myself());
+        if (stopped.isEmpty() || whenDown(true) == Effect.NO_SERVICE) {
+            report.add(problem.in(problem.slots().plus(stopped)));
+        } else {
+            report.add(problem);
+            report.add(new Problem(problem.code(), Effect.NO_WRITES, stopped, problem.nodes(), problem.cause(), problem.facts()));
+        }
+    }
+
+    private Effect whenDown(boolean hasLease) {
+        return readsWhenDown.value() && (hasLease || !condition.linearizable()) ? Effect.NO_WRITES : Effect.NO_SERVICE;
+    }
+
+    /** A linearizable read waits for the lease and for held slots, as a write does. */
+    private Effect withoutWrites() {
+        return condition.linearizable() ? Effect.NO_SERVICE : Effect.NO_WRITES;
+    }
+
+    private void handOvers(ProblemReport report, ClusterView view) {
+        HandOvers open = view.handOvers();
+        if (!open.frozen().isEmpty()) {
+            List<String> others = addresses(known(view, Stream.concat(open.grants().stream().map(HandOvers.Grant::target),
+                    open.imports().stream().filter(each -> each.slots().intersects(open.frozen())).map(HandOvers.Import::source))));
+            report.ifLasting().add(Problem.of(ProblemCode.HAND_OVER_OPEN, withoutWrites(),
+                    "delays writes to " + counted(open.frozen()) + " until their move"
+                            + (others.isEmpty() ? "" : " with " + String.join(" and ", others)) + " is decided").in(open.frozen()).with(others));
+        }
+    }
+
+    private static void openSlots(ProblemReport report, Map<Integer, NodeView> open, String verb, String direction) {
+        Map<String, SlotSet> byPeer = new TreeMap<>();
+        open.forEach((slot, peer) -> byPeer.merge(peer.address(), SlotSet.of(slot), SlotSet::plus));
+        byPeer.forEach((peer, slots) -> report.add(Problem.of(ProblemCode.SLOT_OPEN, Effect.AT_RISK,
+                verb + " " + counted(slots) + " " + direction + " " + peer + " key by key").in(slots).with(List.of(peer)).fact("direction", direction)));
+    }
+
+    private static boolean isSilent(NodeView node) {
+        return node.is(NodeFlag.PFAIL) || node.is(NodeFlag.FAIL);
+    }
+
+    private static Stream<NodeView> known(ClusterView view, Stream<NodeId> ids) {
+        return ids.map(view::node).filter(Objects::nonNull);
+    }
+
+    private static List<String> addresses(Stream<NodeView> nodes) {
+        return nodes.map(NodeView::address).toList();
+    }
+
+    private static String counted(SlotSet slots) {
+        return String.format(Locale.ROOT, "%,d %s", slots.size(), slots.size() == 1 ? "slot" : "slots");
+    }
+}

@@ -1,0 +1,195 @@
+package io.granary.node.endurance;
+
+import static io.granary.node.problem.Effect.AT_RISK;
+import static io.granary.node.problem.Effect.NONE;
+import static io.granary.node.problem.Effect.NO_SERVICE;
+import static io.granary.node.problem.Effect.NO_WRITES;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.conformance.Wire;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.Problems;
+import io.granary.node.problem.Reported;
+import io.granary.node.simulation.Simulated;
+import java.time.Duration;
+import java.util.List;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+
+/** A node of a cluster says what is wrong with it, its clients suffer just that, and the problem ends with its cause. */
+class ClusterProblemsTest {
+
+    private static final int NODE_TIMEOUT_MS = 3000;
+    private static final String FIRST_SLOTS = "0-5460";
+
+    private DurableCluster cluster;
+    private DurableNode primary;
+    private DurableNode replica;
+
+    @BeforeEach
+    void start() {
+        cluster = new DurableCluster(NODE_TIMEOUT_MS);
+        primary = cluster.p1;
+        replica = cluster.newReplica("R1", primary);
+        cluster.awaitCountedReplicas();
+        awaitNoProblem();
+        assertThat(write()).isEqualTo("OK");
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+        DurableCluster.requireNoLoggedFault();
+    }
+
+    @Simulated
+    void aSilentReplicaIsNamedBeforeAnyWriteHasFailed() {
+        cluster.cutOff(replica, true);
+        long cutMs = System.currentTimeMillis();
+        Reported quorum = Reported.await(() -> Reported.by(primary.port()), ProblemCode.NO_QUORUM, NO_WRITES);
+        assertThat(quorum.nodes()).containsExactly(address(replica));
+        assertThat(quorum.slots()).isEqualTo(FIRST_SLOTS);
+        assertThat(quorum.sinceMs()).isBetween(cutMs, System.currentTimeMillis() - Problems.MOMENT_MS / 2);
+
+        assertThat(write()).startsWith("UNCONFIRMED");
+        // the unconfirmed write stops linearizable reads
+        assertThat(awaitProblem(primary, ProblemCode.NO_QUORUM, NO_SERVICE).sinceMs()).isEqualTo(quorum.sinceMs());
+        assertThat(primary.ask("GET", "{b}")).matches("(NOREPLICAS|TRYAGAIN) .*");
+        assertThat(awaitProblem(cluster.p2, ProblemCode.NODE_UNREACHABLE, AT_RISK).nodes()).containsExactly(address(replica));
+
+        cluster.cutOff(replica, false);
+        awaitNoProblem();
+    }
+
+    @Simulated
+    void aFullDiskIsAProblemOfItsNodeAndOfThePrimaryThatWaitsForIt() {
+        replica.disk().full(true);
+        assertThat(write()).startsWith("UNCONFIRMED");
+        assertThat(awaitProblem(primary, ProblemCode.NO_QUORUM, NO_SERVICE).nodes()).containsExactly(address(replica));
+        awaitProblem(replica, ProblemCode.AOF_FAILED, AT_RISK);
+        replica.disk().full(false);
+        awaitNoProblem();
+
+        primary.disk().full(true);
+        assertThat(write()).startsWith("UNCONFIRMED");
+        awaitProblem(primary, ProblemCode.AOF_FAILED, NO_WRITES);
+        assertThat(primary.ask("CLUSTER", "SAVECONFIG")).startsWith("ERR");
+        awaitProblem(primary, ProblemCode.NODES_FILE_FAILED, AT_RISK);
+        primary.disk().full(false);
+        awaitNoProblem();
+    }
+
+    @Simulated
+    void aDiskThatHangsDelaysWritesButNotTheList() {
+        assertThat(primary.accepts("CONFIG", "SET", "appendfsync", "everysec")).isTrue();
+        primary.disk().syncMs(10_000);
+        assertThat(write()).isEqualTo("OK");
+        awaitProblem(primary, ProblemCode.DISK_STALLED, NO_WRITES);
+        primary.disk().syncMs(0);
+        awaitNoProblem();
+    }
+
+    @Simulated
+    void aLostShardStopsAllSlotsUnlessCoverageMayBePartial() {
+        cluster.p2.fail(false);
+        Reported failed = awaitProblem(primary, ProblemCode.SHARD_FAILED, NO_SERVICE);
+        assertThat(failed.nodes()).containsExactly(address(cluster.p2));
+        assertThat(failed.slots()).isEqualTo("0-10921");
+        assertThat(write()).startsWith("CLUSTERDOWN");
+
+        assertThat(primary.accepts("CONFIG", "SET", "cluster-require-full-coverage", "no")).isTrue();
+        cluster.await("the other shards serve", () -> write().equals("OK"));
+        assertThat(awaitProblem(primary, ProblemCode.SHARD_FAILED, NO_SERVICE).slots()).isEqualTo("5461-10921");
+        cluster.p2.start();
+        awaitNoProblem();
+    }
+
+    @Simulated
+    void aPrimaryWithoutAMajorityNamesTheMissingPrimaries() {
+        DurableCluster.fail(List.of(cluster.p2, cluster.p3), true);
+        Reported alone = awaitProblem(primary, ProblemCode.NO_MAJORITY, NO_SERVICE);
+        assertThat(alone.cause()).isEqualTo("serves no client, because it reaches only 1 of 3 primaries");
+        assertThat(alone.nodes()).containsExactlyInAnyOrder(address(cluster.p2), address(cluster.p3));
+        assertThat(write()).startsWith("CLUSTERDOWN");
+        cluster.startAllBut(List.of());
+        awaitNoProblem();
+    }
+
+    @Simulated
+    void aShardThatReturnsInPartSaysForWhichNodeItWaits() {
+        DurableCluster.fail(List.of(primary, replica), true);
+        replica.start();
+        Reported election = awaitProblem(replica, ProblemCode.NO_ELECTION, AT_RISK);
+        assertThat(election.nodes()).containsExactly(address(primary));
+        assertThat(election.cause()).contains("Disconnected from master");
+        awaitProblem(replica, ProblemCode.REPLICA_LINK, AT_RISK);
+
+        replica.fail(true);
+        primary.start();
+        assertThat(awaitProblem(primary, ProblemCode.AWAITS_REPLICA, NO_SERVICE).nodes()).containsExactly(address(replica));
+        replica.start();
+        awaitNoProblem();
+    }
+
+    @Simulated
+    void aPasswordThatTheNodesDoNotUseIsNoticedWhileTheirLinksAreOpen() {
+        try (Wire toPrimary = Wire.to(primary.port()); Wire toReplica = Wire.to(replica.port())) {
+            assertThat(toReplica.ask("PING")).isEqualTo("PONG");
+            assertThat(toPrimary.ask("CONFIG", "SET", "requirepass", "new")).isEqualTo("OK");
+            assertThat(toReplica.ask("CONFIG", "SET", "requirepass", "new")).isEqualTo("OK");
+            Reported login = Reported.await(() -> Reported.by(toReplica), ProblemCode.NODE_LOGIN, AT_RISK);
+            assertThat(login.cause()).startsWith("cannot log in to " + address(primary) + " (NOAUTH");
+            assertThat(toReplica.ask("INFO", "replication")).contains("master_link_status:up");
+
+            assertThat(toReplica.ask("CONFIG", "SET", "masterauth", "new")).isEqualTo("OK");
+            cluster.await("the login works", () -> Reported.by(toReplica).stream().noneMatch(each -> each.code().equals("node-login")));
+        }
+    }
+
+    @Simulated
+    void aPrimaryKnowsOfAReplicaWithLessMemory() {
+        assertThat(primary.accepts("CONFIG", "SET", "maxmemory", "100mb")).isTrue();
+        assertThat(replica.accepts("CONFIG", "SET", "maxmemory", "1mb")).isTrue();
+        assertThat(awaitProblem(primary, ProblemCode.REPLICA_SMALL, NONE).nodes()).containsExactly(address(replica));
+        assertThat(primary.ask("SETRANGE", "{b}", "2000000", "x")).isEqualTo("2000001");
+        awaitProblem(primary, ProblemCode.REPLICA_SMALL, AT_RISK);
+        assertThat(replica.accepts("CONFIG", "SET", "maxmemory", "0")).isTrue();
+        awaitNoProblem();
+    }
+
+    @Simulated
+    void aMoveIsAProblemOnlyWhileItDoesNotEnd() {
+        String slot = Integer.toString(DurableCluster.SLOT);
+        assertThat(primary.accepts("CLUSTER", "SETSLOT", slot, "MIGRATING", cluster.p2.id().hex())).isTrue();
+        assertThat(awaitProblem(primary, ProblemCode.SLOT_OPEN, AT_RISK).slots()).isEqualTo(slot);
+        assertThat(primary.accepts("CLUSTER", "SETSLOT", slot, "STABLE")).isTrue();
+        awaitNoProblem();
+
+        cluster.p2.disk().syncMs(200);
+        assertThat(cluster.beginsMoveTo(cluster.p2)).isTrue();
+        cluster.await("the source has granted the slot", () -> !primary.view().handOvers().grants().isEmpty());
+        cluster.cutOff(cluster.p2, true);
+        assertThat(awaitProblem(primary, ProblemCode.HAND_OVER_OPEN, NO_SERVICE).slots()).isEqualTo(slot);
+        cluster.cutOff(cluster.p2, false);
+        awaitNoProblem();
+    }
+
+    private String write() {
+        return primary.ask("SET", "{b}", "value");
+    }
+
+    private static Reported awaitProblem(DurableNode node, ProblemCode code, Effect effect) {
+        return Reported.await(() -> Reported.by(node.port()), code, effect);
+    }
+
+    private void awaitNoProblem() {
+        Awaitility.await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> cluster.nodes().forEach(node -> assertThat(Reported.by(node.port())).as("%s", node).isEmpty()));
+    }
+
+    private static String address(DurableNode node) {
+        return "127.0.0.1:" + node.port();
+    }
+}
