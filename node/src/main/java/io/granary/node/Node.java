@@ -164,8 +164,8 @@ public final class Node implements Server {
 
     private MetricsRoutes metricsRoutes(StandaloneServers standalone) {
         return new MetricsRoutes(
-                observability.page()::text, new Liveness(condition, loops),
-                new Readiness(condition, copies.replication(), peers::view, peers.formation()::isUnderWay, base.shutdown()),
+                observability.page()::text, observability.problems(), new Liveness(condition, loops),
+                new Readiness(condition, observability.problems(), peers::view, peers.formation()::isUnderWay, base.shutdown()),
                 standalone::isHere, base.faults());
     }
 

@@ -138,12 +138,12 @@ final class Observability {
     }
 
     private int clusterLinks() {
-        return !peers.cluster().enabled() ? 0 : peers.cluster().linkBuffers().pendingBytes().size();
+        return !peers.cluster().enabled() ? 0 : peers.cluster().linkCounts().open();
     }
 
     private Map<String, String> clusterInfo() {
         return !peers.cluster().enabled() ? Map.of()
-                : ClusterInfoText.fields(peers.cluster().view(), peers.cluster().linkBuffers().limitExceeded());
+                : ClusterInfoText.fields(peers.cluster().view(), peers.cluster().linkCounts().limitExceeded());
     }
 
     /** Returns how busy the node is. Snapshots slow down when clients need the node. The node is read only once it runs. */

@@ -297,6 +297,10 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         return driver().linkBuffers();
     }
 
+    public GossipDriver.LinkCounts linkCounts() {
+        return driver().linkCounts();
+    }
+
     @Override
     public Endpoints endpoints() {
         return endpoints;

@@ -40,6 +40,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The sockets of the cluster bus, on one thread of their own: a listener, the links that peers have made, and those that
@@ -94,7 +95,8 @@ final class ClusterBus {
     private final List<Channel> listeners = new ArrayList<>();
     private long lastAccepted;
     private long sendLimitBytes;
-    private long sendLimitExceeded;
+    private volatile int linkCount;
+    private final AtomicLong sendLimitExceeded = new AtomicLong();
 
     ClusterBus(Listener listener, SourceAddress source, PeerNetwork network, NodeTls tls, PeerProtection protection,
             Complaints complaints, NodeLog log) {
@@ -184,6 +186,7 @@ final class ClusterBus {
                 // numbers are given out and links kept on the bus's thread, which this is
                 BusLink link = new BusLink(ClusterBus.this, --lastAccepted, true);
                 links.put(link.number(), link);
+                linkCount = links.size();
                 if (tls.forCluster()) {
                     tls.acceptPeer(channel, cause -> complaints.add("Error accepting cluster node connection from "
                             + channel.remoteAddress() + ": " + cause.getMessage()));
@@ -197,6 +200,7 @@ final class ClusterBus {
     void connect(long number, String host, int port) {
         BusLink link = new BusLink(this, number, false);
         links.put(number, link);
+        linkCount = links.size();
         InetAddress address = IpAddress.parse(host);
         if (address != null) {
             dial(link, new InetSocketAddress(address, port));
@@ -262,7 +266,7 @@ final class ClusterBus {
         link.write(frame);
         unflushed.add(link);
         if (sendLimitBytes > 0 && link.pendingBytes() > sendLimitBytes) {
-            sendLimitExceeded++;
+            sendLimitExceeded.incrementAndGet();
             log.warning("Freeing outbound cluster link to node " + link.peer()
                     + " after exceeding memory limit (used memory: " + link.pendingBytes() + ")");
             drop(link, false);
@@ -298,6 +302,7 @@ final class ClusterBus {
     /** Closes a link that the gossip machine no longer needs. */
     void close(long number) {
         BusLink link = links.remove(number);
+        linkCount = links.size();
         if (link != null) {
             unknown.remove(link);
             link.close();
@@ -309,9 +314,14 @@ final class ClusterBus {
         sendLimitBytes = bytes;
     }
 
-    /** How many links were closed because their peer read too slowly. */
+    /** How many links were closed because their peer read too slowly. From any thread. */
     long sendLimitExceeded() {
-        return sendLimitExceeded;
+        return sendLimitExceeded.get();
+    }
+
+    /** From any thread. */
+    int linkCount() {
+        return linkCount;
     }
 
     Collection<BusLink> links() {

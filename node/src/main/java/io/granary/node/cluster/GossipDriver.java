@@ -278,6 +278,14 @@ public final class GossipDriver {
         run(() -> links.drop(type));
     }
 
+    /** Does not wait for the bus thread. */
+    LinkCounts linkCounts() {
+        return new LinkCounts(bus.linkCount(), bus.sendLimitExceeded());
+    }
+
+    /** @param limitExceeded how many links were closed for having too many bytes to send */
+    public record LinkCounts(int open, long limitExceeded) {}
+
     /** The output buffers of the bus links, by the number of the link. */
     public LinkBuffers linkBuffers() {
         CompletableFuture<LinkBuffers> buffers = new CompletableFuture<>();

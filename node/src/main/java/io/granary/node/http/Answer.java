@@ -18,6 +18,11 @@ record Answer(HttpResponseStatus status, String contentType, String body) {
                 : new Answer(HttpResponseStatus.SERVICE_UNAVAILABLE, PLAIN, reason + '\n');
     }
 
+    /** The same with further lines. */
+    Answer plus(String lines) {
+        return new Answer(status, contentType, body + lines);
+    }
+
     static Answer refusal(HttpResponseStatus status) {
         return new Answer(status, PLAIN, status.reasonPhrase() + '\n');
     }

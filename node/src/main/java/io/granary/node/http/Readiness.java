@@ -2,21 +2,21 @@ package io.granary.node.http;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.Problems;
 import io.granary.node.process.Shutdown;
-import io.granary.node.replication.LinkPhase;
-import io.granary.node.replication.Replication;
-import io.granary.node.replication.ReplicationState;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
  * Checks whether clients can use the node: it has loaded its data, its cluster is up, and a replica is in sync with its
- * primary.
+ * primary. Other problems, such as a full disk, leave a node ready: it still serves reads, and no other node can serve its slots.
  */
 public final class Readiness {
 
     private final NodeCondition condition;
-    private final Replication replication;
+    private final Problems problems;
     private final Supplier<ClusterView> view;
     private final BooleanSupplier choosesRole;
     private final Shutdown shutdown;
@@ -28,9 +28,9 @@ public final class Readiness {
      * @param choosesRole whether the node is still on its way into the cluster of its seeds
      */
     public Readiness(
-            NodeCondition condition, Replication replication, Supplier<ClusterView> view, BooleanSupplier choosesRole, Shutdown shutdown) {
+            NodeCondition condition, Problems problems, Supplier<ClusterView> view, BooleanSupplier choosesRole, Shutdown shutdown) {
         this.condition = condition;
-        this.replication = replication;
+        this.problems = problems;
         this.view = view;
         this.choosesRole = choosesRole;
         this.shutdown = shutdown;
@@ -38,22 +38,16 @@ public final class Readiness {
 
     /** The reason why the node is not ready; empty if it is. */
     String reason() {
-        if (condition.halted()) {
-            return "stopped after an internal fault";
-        }
+        // These two states are usual for a moment, so they become problems only later. A probe must see them at once.
         if (shutdown.isRequested()) {
             return "shutting down";
-        }
-        if (condition.loading()) {
-            return "loading the dataset";
         }
         if (condition.arriving()) {
             return "getting the users, functions and settings of its cluster";
         }
-        ReplicationState state = replication.state();
-        if (state.isReplica() && !state.connected()) {
-            return state.phase() == LinkPhase.SYNC
-                    ? "a full sync with the primary is under way" : "the link to the primary is down";
+        Optional<Problem> problem = problems.now().stream().map(Problems.Open::problem).filter(Readiness::makesUnready).findFirst();
+        if (problem.isPresent()) {
+            return "the node " + problem.get().cause();
         }
         ClusterView cluster = view.get();
         if (cluster == null) {
@@ -64,5 +58,12 @@ public final class Readiness {
         }
         // An update takes a ready node for a copy of its shard. A node that has lost its volume is none before it follows a primary.
         return choosesRole.getAsBoolean() && cluster.ownedBy(cluster.myself()).isEmpty() ? "choosing its role in the cluster" : "";
+    }
+
+    private static boolean makesUnready(Problem problem) {
+        return switch (problem.code()) {
+            case HALTED, LOADING, REPLICA_LINK -> true;
+            default -> false;
+        };
     }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.problem.ProblemCode;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
@@ -28,6 +29,7 @@ class MetricsPortTest {
     /** Twice the number of connections that the port accepts at the same time. */
     private static final int MANY_CONNECTIONS = 64;
     private static final String HEALTH = "GET /healthz HTTP/1.1\r\n\r\n";
+    private static final String PAGE = "GET /metrics HTTP/1.1\r\n\r\n";
     private static final String READY = "GET /readyz HTTP/1.1\r\n\r\n";
 
     @RegisterExtension
@@ -152,10 +154,11 @@ class MetricsPortTest {
             client.ask("REPLICAOF", "127.0.0.1", Integer.toString(primary.port()));
             await().untilAsserted(() -> assertThat(Scrape.get(port, "/readyz").statusCode()).isEqualTo(200));
             client.ask("REPLICAOF", "127.0.0.1", Integer.toString(NodePorts.next()));
-            await().untilAsserted(() -> assertThat(Scrape.get(port, "/readyz").body())
-                    .isEqualTo("the link to the primary is down\n"));
+            assertThat(Scrape.get(port, "/readyz").body()).as("at once").startsWith("the node has no link to its primary");
             assertThat(Scrape.get(port, "/readyz").statusCode()).isEqualTo(503);
-            assertThat(Scrape.get(port, "/healthz").statusCode()).isEqualTo(200);
+            HttpResponse<String> health = Scrape.get(port, "/healthz");
+            assertThat(health.statusCode()).isEqualTo(200);
+            assertThat(health.body()).isEqualTo("ok\nreplica-link (at-risk): " + ProblemCode.REPLICA_LINK.advice() + "\n");
             client.ask("REPLICAOF", "NO", "ONE");
             assertThat(Scrape.get(port, "/readyz").statusCode()).isEqualTo(200);
         }
@@ -169,6 +172,7 @@ class MetricsPortTest {
             HttpResponse<String> answer = Scrape.get(port, "/readyz");
             assertThat(answer.statusCode()).isEqualTo(503);
             assertThat(answer.body()).startsWith("the cluster is down");
+            assertThat(Scrape.get(port, "/healthz").body()).isEqualTo("ok\n");
             client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
             await().untilAsserted(() -> assertThat(Scrape.get(port, "/readyz").statusCode()).isEqualTo(200));
         }
@@ -187,12 +191,33 @@ class MetricsPortTest {
         }
     }
 
+    /** A pause stops the event loops and the bus, but not the thread of this port. */
+    @Test
+    void thePageWaitsForNoOtherThread() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(1); Connection client = Connection.to(cluster.node(0).port())) {
+            int port = Scrape.open(client);
+            cluster.node(0).pause();
+            await().untilAsserted(() -> assertThat(raw(port, PAGE)).contains("granary_problem_slots{code=\"loop-stalled\",effect=\"no-service\"} 16384"));
+        }
+    }
+
+    /** Without cluster mode, a script holds the lock of all keys. */
+    @Test
+    void thePageWaitsForNoScript() {
+        try (TestNode node = TestNode.start("--busy-reply-threshold", "20"); Connection client = node.connect(); Wire caller = Wire.to(node.port())) {
+            int port = Scrape.open(client);
+            caller.request("EVAL", "while true do end", "0");
+            await().untilAsserted(() -> assertThat(raw(port, PAGE)).contains("granary_problem_slots{code=\"script-busy\",effect=\"no-service\"}"));
+            assertThat(client.ask("SCRIPT", "KILL").text()).isEqualTo("OK");
+        }
+    }
+
     @Simulated
     void anEventLoopThatHangsIsTold() throws Exception {
         try (TestNode node = TestNode.start("--io-threads", "1"); Connection client = node.connect()) {
             int port = Scrape.open(client);
             Thread sleeper = Thread.ofPlatform().start(() -> client.ask("DEBUG", "SLEEP", "4"));
-            await().untilAsserted(() -> assertThat(raw(port, HEALTH)).endsWith("\r\n1 of 1 event loops have not answered for 2000 ms\n"));
+            await().untilAsserted(() -> assertThat(raw(port, HEALTH)).contains("\r\n1 of 1 event loops have not answered for 2000 ms\n"));
             sleeper.join();
             assertThat(raw(port, HEALTH)).startsWith("HTTP/1.1 200 ");
         }
