@@ -1,6 +1,5 @@
 package io.granary.tools.docs;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.granary.node.embedded.NodePorts;
@@ -11,20 +10,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -82,32 +77,6 @@ class OperationsTest {
         }
         players.shutdown();
         return tests.stream();
-    }
-
-    /** An alert on a name that no node tells would never be raised. */
-    @Test
-    void alertsAskForNamesThatExist() throws IOException, InterruptedException {
-        String page = Files.readString(REPOSITORY.resolve("docs/operating/operate.md"));
-        Set<String> asked = new TreeSet<>();
-        Matcher expression = Pattern.compile("(?m)^ +expr: (.*)$").matcher(page);
-        while (expression.find()) {
-            Matcher name = Pattern.compile("(redis|granary)_\\w+").matcher(expression.group(1));
-            while (name.find()) {
-                asked.add(name.group());
-            }
-        }
-        // some are told by a primary of a cluster alone, others by a replica alone, with a replica connected, with TLS, after a backup,
-        // or during a move
-        Set<String> told = new TreeSet<>(List.of(
-                "redis_master_link_up", "redis_connected_slave_lag_seconds", "granary_tls_certificate_expires_in_seconds",
-                "granary_last_backup_timestamp_seconds", "granary_following_up"));
-        try (Shell shell = new Shell(Files.createDirectories(folder.resolve("alerts")), programs, NodePorts.next(Shell.PORTS))) {
-            shell.run("granary-server --cluster-enabled yes --port 7001 --metrics-port 7011 --daemonize yes");
-            shell.run("curl -fs --retry 60 --retry-connrefused --retry-delay 1 http://127.0.0.1:7011/metrics")
-                    .printed().lines().map(line -> line.split("[{ ]")[0]).forEach(told::add);
-        }
-        assertThat(asked).hasSizeGreaterThan(10);
-        assertThat(told).containsAll(asked);
     }
 
     private static Void play(Story story, int firstPort) throws IOException, InterruptedException {

@@ -1,0 +1,69 @@
+# Tests of the alert rules for `promtool test rules`. The node "well" never causes an alert.
+rule_files: [../../../../deploy/monitoring/alerts.yml]
+tests:
+  - name: a problem fires one alert, by its effect, and only when it lasts
+    interval: 1m
+    input_series:
+      - {series: 'granary_problem_slots{instance="a", code="of-a-later-release", effect="no-service"}', values: 5461x10}
+      - {series: 'granary_problem_slots{instance="b", code="no-quorum", effect="no-writes"}', values: 5461x10}
+      - {series: 'granary_problem_slots{instance="c", code="promise-short", effect="at-risk"}', values: 0x10}
+      - {series: 'granary_problem_slots{instance="d", code="one-copy", effect="at-risk"}', values: 5461x10}
+      - {series: 'granary_problem_slots{instance="e", code="replica-link", effect="at-risk"}', values: 0x10}
+      - {series: 'granary_problem_slots{instance="f", code="keys-flushed", effect="none"}', values: 0x10}
+      - {series: 'granary_problem_slots{instance="well", code="loading", effect="no-service"}', values: 5461 stale}
+    promql_expr_test:
+      - expr: &firing count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="SlotsNotServed", instance="a"}', value: 1}
+          - {labels: '{alertname="WritesRefused", instance="b"}', value: 1}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="SlotsNotServed", instance="a"}', value: 1}
+          - {labels: '{alertname="WritesRefused", instance="b"}', value: 1}
+          - {labels: '{alertname="PromiseLost", instance="c"}', value: 1}
+          - {labels: '{alertname="PromiseLost", instance="d"}', value: 1}
+          - {labels: '{alertname="NodeAtRisk", instance="e"}', value: 1}
+          - {labels: '{alertname="NodeNotice", instance="f"}', value: 1}
+
+  - name: a full cache and a node without maxmemory are well, a process near its limit is not
+    interval: 1m
+    input_series:
+      - {series: 'redis_memory_used_rss_bytes{job="granary", instance="process"}', values: 95x10}
+      - {series: 'redis_total_system_memory_bytes{job="granary", instance="process"}', values: 100x10}
+      - {series: 'redis_memory_used_rss_bytes{job="granary", instance="well"}', values: 85x10}
+      - {series: 'redis_total_system_memory_bytes{job="granary", instance="well"}', values: 100x10}
+      - {series: 'redis_memory_used_bytes{job="granary", instance="data"}', values: 95x10}
+      - {series: 'redis_memory_max_bytes{job="granary", instance="data"}', values: 100x10}
+      - {series: 'redis_instance_info{job="granary", instance="data", maxmemory_policy="noeviction"}', values: 1x10}
+      - {series: 'redis_memory_used_bytes{job="granary", instance="cache"}', values: 100x10}
+      - {series: 'redis_memory_max_bytes{job="granary", instance="cache"}', values: 100x10}
+      - {series: 'redis_instance_info{job="granary", instance="cache", maxmemory_policy="allkeys-lru"}', values: 1x10}
+      - {series: 'redis_memory_used_bytes{job="granary", instance="well"}', values: 50x10}
+      - {series: 'redis_memory_max_bytes{job="granary", instance="well"}', values: 0x10}
+      - {series: 'redis_instance_info{job="granary", instance="well", maxmemory_policy="noeviction"}', values: 1x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="ProcessMemoryHigh", instance="process"}', value: 1}
+          - {labels: '{alertname="MemoryNearlyFull", instance="data"}', value: 1}
+
+  - name: the rules on counters and ages
+    interval: 1m
+    input_series:
+      - {series: 'redis_rejected_connections_total{job="granary", instance="a"}', values: 0+1x10}
+      - {series: 'redis_connected_slave_lag_seconds{job="granary", instance="b"}', values: 0+60x10}
+      - {series: 'redis_replica_resyncs_full{job="granary", instance="c"}', values: 0+1x10}
+      - {series: 'redis_errors_total{job="granary", instance="well", err="MOVED"}', values: 0+100x10}
+      # the test begins at the Unix time 0
+      - {series: 'granary_last_backup_timestamp_seconds{job="granary", instance="d"}', values: -200000x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="ClientsRefused", instance="a"}', value: 1}
+          - {labels: '{alertname="ReplicaLags", instance="b"}', value: 1}
+          - {labels: '{alertname="RepeatedFullSyncs", instance="c"}', value: 1}
+          - {labels: '{alertname="BackupTooOld"}', value: 1}
