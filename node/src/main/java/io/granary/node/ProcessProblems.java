@@ -69,7 +69,8 @@ final class ProcessProblems implements ProblemSource {
         Effect effect = delays.pausesAll() || condition.linearizable() && condition.handsOver() ? Effect.NO_SERVICE : Effect.NO_WRITES;
         String delayed = effect == Effect.NO_SERVICE ? "delays all commands" : "delays writes";
         if (delays.paused(PausePurpose.OPERATOR)) {
-            report.addForOwnSlots(Problem.of(ProblemCode.PAUSED, effect, delayed + ", because a client has sent CLIENT PAUSE"));
+            report.addForOwnSlots(Problem.of(ProblemCode.PAUSED, effect, delayed + ", because a client has sent CLIENT PAUSE")
+                    .fact("all-commands", delays.pausesAll() ? 1 : 0));
         }
         if (delays.paused(PausePurpose.SHUTDOWN)) {
             report.addForOwnSlots(Problem.of(ProblemCode.SHUTTING_DOWN, effect, delayed + ", and shuts down when its replicas have all data"));

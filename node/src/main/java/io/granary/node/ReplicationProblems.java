@@ -57,9 +57,10 @@ final class ReplicationProblems implements ProblemSource {
             List<String> silent = shortfall.silent();
             String reason = silent.isEmpty() ? "no replica in another availability zone can confirm them"
                     : String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do") + " not confirm them";
-            (shortfall.refusing() ? report : report.ifLasting()).addForOwnSlots(Problem.of(
-                    ProblemCode.NO_QUORUM, shortfall.unconfirmed() && condition.linearizable() ? Effect.NO_SERVICE : Effect.NO_WRITES,
-                    "refuses writes, because " + reason + " (cluster-write-quorum)").with(silent));
+            // the other slots can be read
+            String reads = shortfall.unconfirmed() && condition.linearizable() ? " and the reads of slots with an unconfirmed write" : "";
+            (shortfall.refusing() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_QUORUM, Effect.NO_WRITES,
+                    "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)").with(silent));
         }
         if (replicas.good() < replicasWanted.value()) {
             report.addForOwnSlots(Problem.of(ProblemCode.TOO_FEW_REPLICAS, Effect.NO_WRITES, "refuses writes, because "

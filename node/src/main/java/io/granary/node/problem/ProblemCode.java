@@ -16,6 +16,7 @@ public enum ProblemCode {
     LOADING("Wait until the data are loaded"),
     /** Its facts are {@code kind} (script or function) and {@code has-written}. */
     SCRIPT_BUSY("Wait for the script, or end it with SCRIPT KILL or FUNCTION KILL"),
+    /** Its fact {@code all-commands} is 1 if no other command than PROBLEMS gets a reply. */
     PAUSED("Wait for the end of the pause, or end it with CLIENT UNPAUSE"),
     FAILOVER_WAITS("Wait for its end. Without a cluster, cancel it with FAILOVER ABORT"),
     CLIENTS_FULL("Close idle clients, or raise maxclients and the limit of open files"),

@@ -54,8 +54,8 @@ class ClusterProblemsTest {
         assertThat(quorum.sinceMs()).isBetween(cutMs, System.currentTimeMillis() - Problems.MOMENT_MS / 2);
 
         assertThat(write()).startsWith("UNCONFIRMED");
-        // the unconfirmed write stops linearizable reads
-        assertThat(awaitProblem(primary, ProblemCode.NO_QUORUM, NO_SERVICE).sinceMs()).isEqualTo(quorum.sinceMs());
+        // the unconfirmed write stops only the linearizable reads of its slot
+        assertThat(awaitProblem(primary, ProblemCode.NO_QUORUM, NO_WRITES).sinceMs()).isEqualTo(quorum.sinceMs());
         assertThat(primary.ask("GET", "{b}")).matches("(NOREPLICAS|TRYAGAIN) .*");
         assertThat(awaitProblem(cluster.p2, ProblemCode.NODE_UNREACHABLE, AT_RISK).nodes()).containsExactly(address(replica));
 
@@ -67,7 +67,7 @@ class ClusterProblemsTest {
     void aFullDiskIsAProblemOfItsNodeAndOfThePrimaryThatWaitsForIt() {
         replica.disk().full(true);
         assertThat(write()).startsWith("UNCONFIRMED");
-        assertThat(awaitProblem(primary, ProblemCode.NO_QUORUM, NO_SERVICE).nodes()).containsExactly(address(replica));
+        assertThat(awaitProblem(primary, ProblemCode.NO_QUORUM, NO_WRITES).nodes()).containsExactly(address(replica));
         awaitProblem(replica, ProblemCode.AOF_FAILED, AT_RISK);
         replica.disk().full(false);
         awaitNoProblem();

@@ -3,47 +3,75 @@ package io.granary.tools.cluster;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.cluster.Finding.Kind;
+import io.granary.tools.cluster.Finding.Urgency;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Finds all problems of a surveyed cluster, and lists the worst first. */
+/** Finds the problems that only several nodes together show, and joins them with those that the nodes report. */
 public final class Checkup {
 
     private static final int RANGES_SHOWN = 5;
+    private static final int DAYS_BETWEEN_BACKUPS = 2;
+    private static final long SECONDS_A_DAY = 86_400;
+    private static final long MICROS = 1_000_000;
+    /** What the nodes report about the members and the slots of the cluster. */
+    private static final Set<Kind> OF_STRUCTURE =
+            Set.of(Kind.NODE_DOWN, Kind.STATE_FAIL, Kind.SUSPECTED, Kind.SLOT_OPEN, Kind.REPLICA_LINK, Kind.REPLICA_SLOW);
 
     private final Survey survey;
+    private final Availability availability;
     private final int replicasLeast;
     private final List<Finding> findings = new ArrayList<>();
 
     private Checkup(Survey survey, int replicasLeast) {
         this.survey = survey;
+        this.availability = Availability.of(survey);
         this.replicasLeast = replicasLeast;
     }
 
-    /** @param replicasLeast how many replicas every primary must have */
+    /**
+     * All findings, the most urgent first.
+     *
+     * @param replicasLeast how many replicas every primary must have
+     */
+    public static List<Finding> all(Survey survey, int replicasLeast) {
+        Checkup checkup = run(survey, replicasLeast, _ -> true);
+        checkup.backup();
+        checkup.findings.addAll(builds(survey));
+        return checkup.findings.stream().sorted(Finding.MOST_URGENT_FIRST).toList();
+    }
+
+    /** Only the findings about members, slots and links, on which the verbs that change a cluster depend. */
     public static List<Finding> of(Survey survey, int replicasLeast) {
+        return List.copyOf(run(survey, replicasLeast, finding -> OF_STRUCTURE.contains(finding.kind())).findings);
+    }
+
+    private static Checkup run(Survey survey, int replicasLeast, Predicate<Finding> reported) {
         Survey members = survey.members();
         boolean some = !members.answering().isEmpty();
         Checkup checkup = new Checkup(some ? members : survey, replicasLeast);
         if (some) {
             survey.outsiders().forEach(node -> checkup.outsider(node, members.answering().getFirst()));
         }
-        checkup.nodes();
+        checkup.refusals();
+        checkup.nodesDown();
+        NodeFindings.in(checkup.survey, checkup.availability).stream().filter(reported).forEach(checkup.findings::add);
         if (!survey.isLocked()) {
             checkup.coverage();
         }
-        checkup.findings.addAll(OperatorTasks.ofCluster(checkup.survey));
         checkup.views();
         checkup.acquaintance();
         checkup.epochs();
         checkup.replicas();
-        return List.copyOf(checkup.findings);
+        return checkup;
     }
 
     private void outsider(NodeReport node, NodeReport member) {
@@ -51,32 +79,34 @@ public final class Checkup {
                 + node.address() + " " + member.address() + " adds it to this one"));
     }
 
-    private void nodes() {
-        for (NodeReport node : survey.reports()) {
-            if (node.locksOut()) {
-                continue;  // OperatorTasks says what to do
-            }
-            if (!node.reachable()) {
-                findings.add(Finding.of(Kind.NODE_DOWN, node, node.address() + " does not answer: " + node.problem()));
-            } else if (!node.ok()) {
-                findings.add(Finding.of(Kind.STATE_FAIL, node, node.address() + " says cluster_state:" + node.state()
-                        + (node.downReason().isEmpty() ? "" : " (" + survey.withAddresses(node.downReason()) + ")")));
-            }
-        }
-        for (NodeReport witness : survey.answering()) {
-            witness.known().stream().filter(entry -> entry.failed() || entry.flags().contains("fail?"))
-                    .forEach(entry -> survey.answering().stream().filter(node -> node.id().equals(entry.id()))
-                            .forEach(node -> findings.add(Finding.of(Kind.SUSPECTED, node, node.address()
-                                    + " answers, but " + witness.address() + " takes it for "
-                                    + (entry.failed() ? "failed" : "failing")))));
+    /** The nodes that run, but do not tell their state. Mostly all of them have the same reason. */
+    private void refusals() {
+        Map<String, List<NodeReport>> refusing = new LinkedHashMap<>();
+        survey.reports().stream().filter(node -> node.refused() || node.locksOut())
+                .forEach(node -> refusing.computeIfAbsent(String.valueOf(node.problem()), _ -> new ArrayList<>()).add(node));
+        refusing.forEach((problem, nodes) -> {
+            NodeReport first = nodes.getFirst();
+            String verb = nodes.size() == 1 ? " refuses" : " and " + Phrases.count(nodes.size() - 1, "other node", "other nodes") + " refuse";
+            findings.add(new Finding(Kind.NODE_DOWN, first.address() + verb + " this tool: " + problem,
+                    first.locksOut() ? new Advice(survey).entrance(first) : "",
+                    nodes.stream().map(node -> node.address().toString()).toList(), SlotSet.EMPTY).with(Urgency.LOCKED_OUT));
+        });
+    }
+
+    private void nodesDown() {
+        for (NodeReport node : survey.down()) {
+            findings.add(Finding.of(Kind.NODE_DOWN, node, node.address() + " does not answer: " + node.problem())
+                    .then(Phrases.capitalized(new Advice(survey).start(List.of(node))))
+                    .with(node.slots().intersects(availability.unserved()) ? Urgency.OWNER_DOWN : Urgency.NODE_DOWN));
         }
     }
 
     private void coverage() {
-        SlotSet uncovered = SlotSet.ALL.minus(survey.covered()).minus(survey.lockedSlots());
+        SlotSet uncovered = SlotSet.ALL.minus(survey.ownedByRunning());
         SlotSet several = survey.coveredTwice();
         if (!uncovered.isEmpty()) {
-            findings.add(new Finding(Kind.SLOT_UNCOVERED, slots(uncovered) + " without an owner", "", List.of(), uncovered));
+            findings.add(new Finding(Kind.SLOT_UNCOVERED, slots(uncovered) + " without an owner" + (survey.down().isEmpty() ? "" : " that answers"),
+                    "", List.of(), uncovered).with(Urgency.NO_OWNER));
         }
         if (!several.isEmpty()) {
             List<String> owners = survey.primaries().stream()
@@ -92,7 +122,7 @@ public final class Checkup {
         String[] owners = new String[Slot.COUNT];
         survey.primaries().stream().sorted((a, b) -> Long.compare(a.self().configEpoch(), b.self().configEpoch()))
                 .forEach(primary -> primary.slots().forEach(slot -> owners[slot] = primary.id()));
-        for (NodeReport witness : survey.answering()) {
+        for (NodeReport witness : witnesses()) {
             String[] seen = new String[Slot.COUNT];
             witness.known().forEach(entry -> SlotSet.of(entry.slots()).forEach(slot -> seen[slot] = entry.id()));
             SlotSet different = SlotSet.ALL.filter(slot -> owners[slot] != null && !owners[slot].equals(seen[slot]));
@@ -103,8 +133,13 @@ public final class Checkup {
         }
     }
 
+    /** The nodes that have told their view of the cluster. */
+    private List<NodeReport> witnesses() {
+        return survey.answering().stream().filter(node -> !node.known().isEmpty()).toList();
+    }
+
     private void acquaintance() {
-        for (NodeReport witness : survey.answering()) {
+        for (NodeReport witness : witnesses()) {
             Set<String> known = witness.known().stream().filter(entry -> !entry.inHandshake()).map(NodeEntry::id)
                     .collect(Collectors.toSet());
             for (NodeReport node : survey.answering()) {
@@ -144,7 +179,7 @@ public final class Checkup {
     }
 
     /** The shards with replicas whose nodes are all in one availability zone, although the cluster has several. */
-    public static List<Finding> inOneZone(Survey survey) {
+    private static List<Finding> inOneZone(Survey survey) {
         boolean several = survey.answering().stream().map(NodeReport::zone).distinct().count() > 1;
         return survey.primaries().stream()
                 .filter(primary -> several && !primary.zone().isEmpty() && !survey.replicasOf(primary).isEmpty()
@@ -154,7 +189,7 @@ public final class Checkup {
     }
 
     /** A warning if the nodes of Granary run different builds. Other servers in the cluster are there by intention. */
-    public static List<Finding> builds(Survey survey) {
+    private static List<Finding> builds(Survey survey) {
         List<NodeReport> nodes = survey.members().answering().stream().filter(NodeReport::isGranary).toList();
         if (nodes.stream().map(NodeReport::build).distinct().count() < 2) {
             return List.of();
@@ -181,6 +216,15 @@ public final class Checkup {
                 findings.add(Finding.of(Kind.SAME_HOST, primary,
                         "all replicas of " + primary.address() + " are on its own host"));
             }
+        }
+    }
+
+    private void backup() {
+        long now = survey.answering().stream().mapToLong(node -> node.info().number("server_time_usec") / MICROS).max().orElse(0);
+        long days = (now - survey.lastBackup()) / SECONDS_A_DAY;
+        if (survey.lastBackup() > 0 && days >= DAYS_BETWEEN_BACKUPS) {
+            findings.add(new Finding(Kind.BACKUP_OLD, "the last backup is " + days + " days old",
+                    "Run " + survey.command("backup", "backup-$(date +%F)"), List.of(), SlotSet.EMPTY));
         }
     }
 

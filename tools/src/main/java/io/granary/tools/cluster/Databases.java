@@ -62,11 +62,6 @@ public final class Databases {
         return matcher.matches() ? Long.parseLong(matcher.group(1)) : 0;
     }
 
-    /** The same without database 0. */
-    static long keysBeyondTheFirst(InfoText info) {
-        return keys(info) - keys(info, 0);
-    }
-
     /** Runs commands in a database. The connection is in database 0 before and after them. */
     public static List<Frame> callAllIn(int database, Node node, List<Object[]> commands) throws IOException {
         if (database == 0) {

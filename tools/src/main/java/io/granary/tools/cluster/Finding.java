@@ -1,9 +1,11 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.problem.Effect;
 import io.granary.slots.SlotSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One problem of a cluster.
@@ -13,8 +15,9 @@ import java.util.Locale;
  * @param next what an operator should do, as a sentence without its full stop. A command stands at its end; empty if there is no advice
  * @param nodes the addresses of the affected nodes
  * @param slots the affected slots; empty if the problem does not concern slots
+ * @param source what a node has reported; null if only several nodes together show the problem
  */
-public record Finding(Kind kind, String text, String next, List<String> nodes, SlotSet slots, Urgency urgency) {
+public record Finding(Kind kind, String text, String next, List<String> nodes, SlotSet slots, Urgency urgency, @Nullable NodeProblem source) {
 
     /** The order in which an operator should act. */
     public static final Comparator<Finding> MOST_URGENT_FIRST =
@@ -22,16 +25,30 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
 
     /** Why a finding comes before others, the most urgent first. */
     public enum Urgency {
+        /** The tool cannot see a node, and the commands of other advice do not reach it. */
+        LOCKED_OUT,
+        /** Slots are not served, because their primary is down. */
+        OWNER_DOWN,
+        /** No node claims some slots. */
+        NO_OWNER,
+        /** A primary runs, but serves no client. */
+        NO_SERVICE,
         /** The advice helps only for a short time. */
         DEADLINE,
-        /** The clients of a primary cannot write, although all slots are served. */
+        /** The clients of a primary cannot write. */
         WRITES_REFUSED,
+        /** A node cannot serve the clients of its standalone port. */
+        STANDALONE_FAILS,
+        /** A node is down whose clients other nodes serve. */
+        NODE_DOWN,
+        /** Other findings may end with this one. */
+        CAUSES_OTHERS,
         NONE
     }
 
     /** The kinds of problems. Programs depend on their names, so the names do not change. */
     public enum Kind {
-        /** A node does not answer. */
+        /** A node does not answer, or does not tell its state. */
         NODE_DOWN(true),
         /** A node reports the cluster state {@code fail}. */
         STATE_FAIL(true),
@@ -63,6 +80,10 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
         SAVE_FAILED(true),
         /** The cluster follows another server, and does not get its changes. */
         FOLLOWING_STALLED(true),
+        /** A node reports a problem that has no other kind. The {@link #code} tells which. */
+        NODE_PROBLEM(true),
+        /** A node reports something that does not harm its clients, and that has no other kind. */
+        NODE_WARNING(false),
         /** FLUSHALL has deleted most keys of a primary. For some minutes they can come back. */
         KEYS_FLUSHED(false),
         /** A replica is connected now, but was disconnected before, because it received its data too slowly. */
@@ -94,7 +115,7 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
 
     /** A finding that is not urgent. */
     public Finding(Kind kind, String text, String next, List<String> nodes, SlotSet slots) {
-        this(kind, text, next, nodes, slots, Urgency.NONE);
+        this(kind, text, next, nodes, slots, Urgency.NONE, null);
     }
 
     static Finding of(Kind kind, NodeReport node, String text) {
@@ -107,17 +128,33 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
 
     /** The same with advice. */
     Finding then(String advice) {
-        return new Finding(kind, text, advice, nodes, slots, urgency);
+        return new Finding(kind, text, advice, nodes, slots, urgency, source);
     }
 
     /** The same with another urgency. */
     Finding with(Urgency other) {
-        return new Finding(kind, text, next, nodes, slots, other);
+        return new Finding(kind, text, next, nodes, slots, other, source);
     }
 
     /** The description and the advice, without the last full stop, so that a command at the end can be copied. */
     public String withAdvice() {
         return next.isEmpty() ? text : text + ". " + next;
+    }
+
+    /** The code of PROBLEMS, or the kind of a finding that no single node has reported. */
+    public String code() {
+        return source == null ? kind.label() : source.code();
+    }
+
+    /** What clients suffer. */
+    public Effect effect() {
+        return source != null ? source.effect() : urgency == Urgency.OWNER_DOWN || kind == Kind.SLOT_UNCOVERED ? Effect.NO_SERVICE
+                : isProblem() ? Effect.AT_RISK : Effect.NONE;
+    }
+
+    /** When the node noticed the problem, as Unix time; 0 if that is not known. */
+    public long sinceMs() {
+        return source == null ? 0 : source.sinceMs();
     }
 
     /** Whether this problem makes the cluster unhealthy. */

@@ -1,5 +1,6 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.problem.ProblemCode;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
@@ -8,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Removes a node without slots from its cluster. The node's replicas get other primaries first. No key moves or is lost. */
+/** Removes a node without slots from its cluster. The node's replicas get other primaries first. No key moves. */
 public final class Leaving {
 
     private final Survey survey;
@@ -37,18 +38,15 @@ public final class Leaving {
             return Optional.of(leaver.address() + " is the only node that answers; name another one of the cluster");
         }
         return survey.replicasOf(leaver).stream()
-                .flatMap(replica -> Joining.primaryInNeed(survey, replica).flatMap(primary -> lackOfRoom(replica, primary)).stream())
+                .flatMap(replica -> Joining.primaryInNeed(survey, replica)
+                        .flatMap(primary -> MemoryLimit.lackAsPrimary(replica, primary, false, survey)).stream())
                 .findFirst();
     }
 
-    /** A replica that is smaller than its primary's data would evict keys, or refuse writes, as soon as it takes over. */
-    private static Optional<String> lackOfRoom(NodeReport replica, NodeReport primary) {
-        // a full cache is a little above its limit now and then
-        long bytes = primary.maxMemory() == 0 ? primary.limitedBytes() : Math.min(primary.limitedBytes(), primary.maxMemory());
-        return replica.maxMemory() == 0 || bytes <= replica.maxMemory() ? Optional.empty()
-                : Optional.of("the replica " + replica.address() + " would follow " + primary.address() + ", whose data ("
-                        + primary.info().text("used_memory_human") + ") does not fit into its maxmemory ("
-                        + replica.info().text("maxmemory_human") + "). Raise it, or remove this replica first");
+    /** The primary that serves no client because the node may have more of its data. It goes on with what it has when the node has left. */
+    public Optional<NodeReport> waitingPrimary() {
+        return survey.primaries().stream().filter(primary -> primary.problems().stream().anyMatch(problem -> problem.is(ProblemCode.AWAITS_REPLICA)
+                && (survey.involved(problem).contains(leaver) || leaver.hasEntry() && leaver.self().primaryId().equals(primary.id())))).findFirst();
     }
 
     /**

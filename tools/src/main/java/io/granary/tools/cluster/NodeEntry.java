@@ -56,7 +56,7 @@ public record NodeEntry(
         return places.length > 1 && places[1].indexOf('=') < 0 ? places[1] : "";
     }
 
-    private static SlotRange range(String text) {
+    static SlotRange range(String text) {
         int dash = text.indexOf('-');
         int first = Integer.parseInt(dash < 0 ? text : text.substring(0, dash));
         return new SlotRange(first, dash < 0 ? first : Integer.parseInt(text.substring(dash + 1)));
@@ -72,6 +72,11 @@ public record NodeEntry(
 
     public boolean failed() {
         return flags.contains("fail");
+    }
+
+    /** Whether the queried node has not heard this one for a node timeout: PFAIL or FAIL. */
+    public boolean isFailing() {
+        return failed() || flags.contains("fail?");
     }
 
     public boolean isPrimary() {

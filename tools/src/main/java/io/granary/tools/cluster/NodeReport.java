@@ -1,7 +1,8 @@
 package io.granary.tools.cluster;
 
-import io.granary.gossip.Service;
 import io.granary.node.formation.Location;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.ProblemCode;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -27,52 +28,85 @@ import org.jspecify.annotations.Nullable;
  * @param cluster the reply to CLUSTER INFO
  * @param info the reply to INFO
  * @param keys the number of keys of the node, or -1
+ * @param told the reply to PROBLEMS; null if the node has not given one
  */
 public record NodeReport(
         Address address, @Nullable String problem, boolean refused, @Nullable NodeEntry self, List<NodeEntry> known, InfoText cluster,
-        InfoText info, long keys) {
+        InfoText info, long keys, @Nullable List<NodeProblem> told) {
 
     private static final InfoText NOTHING = InfoText.parse("");
-    private static final int QUESTIONS = 5;
+    private static final int QUESTIONS = 3;
+    private static final String LOADING = "loading, ";
+    /** The {@link #problem} of a node that {@link #holdsAllCommands}. */
+    public static final String PAUSED = "paused by CLIENT PAUSE";
     private static final String NO_PASSWORD = "asks for a password: -a, or GRANARY_PASSWORD";
 
-    /** The number of commands that a node runs for one report. */
-    public static int commands(Access access) {
-        return QUESTIONS + (access.password() == null ? 0 : 1);
+    /** The report of a node that does not answer PROBLEMS. */
+    public NodeReport(
+            Address address, @Nullable String problem, boolean refused, @Nullable NodeEntry self, List<NodeEntry> known, InfoText cluster,
+            InfoText info, long keys) {
+        this(address, problem, refused, self, known, cluster, info, keys, null);
     }
 
-    /** Asks the node at {@code address}. */
+    /** The number of commands that the node has run for this report. */
+    public int commands(Access access) {
+        return QUESTIONS + (told == null ? 0 : 1) + (access.password() == null ? 0 : 1);
+    }
+
+    /** Asks the node at {@code address}. No question reads keys, because a read may wait for a lease, a quorum or a script. */
     static NodeReport of(Address address, Access access) {
-        String problem = null;
+        List<NodeProblem> told = null;
+        InfoText info = NOTHING;
         try (Connection connection = Connection.open(address, access)) {
-            problem = LoadingText.of(connection);
+            told = askProblems(connection);
+            if (holdsAllCommands(told)) {
+                return new NodeReport(address, PAUSED, false, null, List.of(), NOTHING, NOTHING, -1, told);
+            }
+            info = InfoText.parse(connection.text("INFO"));
             List<NodeEntry> known = NodeEntry.parseAll(connection.text("CLUSTER", "NODES"));
             NodeEntry self = known.stream().filter(NodeEntry::myself).findFirst()
                     .orElseThrow(() -> new IOException("the node does not know itself"));
             InfoText cluster = InfoText.parse(connection.text("CLUSTER", "INFO"));
-            InfoText info = InfoText.parse(connection.text("INFO"));
-            long keys = firstDatabase(connection, info) + Databases.keysBeyondTheFirst(info);
-            return new NodeReport(address, null, false, self, known, cluster, info, keys);
+            return new NodeReport(address, null, false, self, known, cluster, info, Databases.keys(info), told);
         } catch (IOException | IllegalArgumentException | IllegalStateException e) {
-            return new NodeReport(address, problem == null ? reason(e, access) : problem, isRefusal(e), null, List.of(), NOTHING, NOTHING, -1);
+            // Redis answers only few commands until its data are loaded
+            String problem = info.number("loading") != 1 ? reason(e, access)
+                    : LOADING + info.text("loading_loaded_perc") + " %, about " + info.text("loading_eta_seconds") + " s left";
+            return new NodeReport(address, problem, isRefusal(e), null, List.of(), NOTHING, NOTHING, -1, told);
         }
     }
 
-    /** How many keys the first database has. A user who may not ask for it gets the number that INFO tells. */
-    private static long firstDatabase(Connection connection, InfoText info) throws IOException {
+    /** Returns null if the node does not have the command, or denies it to the user. */
+    static @Nullable List<NodeProblem> askProblems(Connection connection) throws IOException {
         try {
-            return Long.parseLong(connection.text("DBSIZE"));
+            return NodeProblem.parseAll(connection.call("PROBLEMS"));
         } catch (ErrorReply refusal) {
-            if (String.valueOf(refusal.getMessage()).startsWith("NOPERM")) {
-                return Databases.keys(info, 0);
+            if (isFull(Reason.of(refusal))) {
+                throw refusal;
             }
-            throw refusal;
+            return null;
         }
+    }
+
+    /** Whether any further question would wait for the end of a pause. */
+    public static boolean holdsAllCommands(@Nullable List<NodeProblem> told) {
+        return told != null && told.stream().anyMatch(problem -> problem.is(ProblemCode.PAUSED) && problem.number("all-commands", 0) == 1);
+    }
+
+    /** Whether the node has no room for another client. It closes the connection after this error. */
+    public static boolean isFull(String problem) {
+        return problem.startsWith("ERR max number of clients");
     }
 
     /** Whether the node refused the query. A node that is loading or runs a script is only busy, and will answer later. */
-    private static boolean isRefusal(Exception e) {
-        return e instanceof ErrorReply reply && !reply.getMessage().startsWith("LOADING") && !reply.getMessage().startsWith("BUSY");
+    static boolean isRefusal(Exception e) {
+        return e instanceof ErrorReply && !isBusy(Reason.of(e));
+    }
+
+    /** Whether this {@linkplain #reason reason} comes from a node that will answer later. */
+    public static boolean isBusy(String problem) {
+        return problem.startsWith("LOADING") || problem.startsWith(LOADING) || problem.startsWith("BUSY") || problem.equals(PAUSED)
+                || isFull(problem);
     }
 
     /** The reason why a node could not be queried, as a text for people. */
@@ -95,7 +129,19 @@ public record NodeReport(
         return there == null || there.reachable()
                 ? new NodeReport(Address.unknown(entry.id()), "its address is not known", false, entry, List.of(), NOTHING,
                         NOTHING, -1)
-                : new NodeReport(there.address, there.problem, there.refused, entry, List.of(), NOTHING, NOTHING, -1);
+                : new NodeReport(there.address, there.problem, there.refused, entry, List.of(), NOTHING, NOTHING, -1, there.told);
+    }
+
+    /** What is wrong with the node: what it says itself, or else what its other replies reveal. */
+    public List<NodeProblem> problems() {
+        if (problem != null) {
+            boolean explained = told != null && told.stream().anyMatch(each -> each.effect() == Effect.NO_SERVICE) || holdsAllCommands(told);
+            return !runs() || refused || locksOut() ? List.of() : explained ? Objects.requireNonNull(told) : List.of(Guesses.aboutBusy(this, problem));
+        }
+        List<NodeProblem> problems = told == null ? Guesses.about(this) : told;
+        // the state may also have changed between two questions
+        boolean explained = ok() || problems.stream().anyMatch(each -> each.isOneOf(NodeFindings.OF_CLUSTER_STATE));
+        return explained ? problems : Stream.concat(Stream.of(Guesses.stateFail(this)), problems.stream()).toList();
     }
 
     /** Whether there is an entry for the node. If it could not be queried, other nodes may not know it either. */
@@ -141,8 +187,7 @@ public record NodeReport(
 
     /** The bytes that count towards {@link #maxMemory}. Unlike Redis, Granary does not count the backlog. */
     public long limitedBytes() {
-        long backlog = isGranary() ? Math.max(0, info.number("mem_replication_backlog")) : 0;
-        return Math.max(0, info.number("used_memory") - Math.max(0, info.number("mem_not_counted_for_evict")) - backlog);
+        return MemoryLimit.usedBytes(info);
     }
 
     /** The zone and the machine of the node. */
@@ -171,12 +216,12 @@ public record NodeReport(
 
     /** Whether a process answers at this address, although it may refuse the query or be busy. */
     public boolean runs() {
-        return problem == null || refused || locksOut() || loads() || problem.startsWith("BUSY");
+        return problem == null || refused || told != null || locksOut() || isBusy(problem);
     }
 
     /** Whether the node tells its state only when it has loaded its data. */
     public boolean loads() {
-        return problem != null && (problem.startsWith(LoadingText.BEGINNING) || problem.startsWith("LOADING "));
+        return problem != null && (problem.startsWith(LOADING) || problem.startsWith("LOADING "));
     }
 
     /** Whether the node runs, but does not tell its state to the user of this tool. It may serve other users. */
@@ -189,25 +234,20 @@ public record NodeReport(
         return Stream.of("NOPERM", "WRONGPASS", NO_PASSWORD).anyMatch(problem::startsWith);
     }
 
-    /** The node as one that serves clients. If it does not tell its state, the other nodes tell whether the cluster is down. */
-    Service.Member member() {
-        String reason = locksOut() ? "" : problem != null ? problem : info.number("loading") == 1 ? "loading its data" : ok() ? ""
-                : downReason().isEmpty() ? "cluster_state:" + state() : downReason();
-        String shard = self == null || self.isPrimary() ? id() : self.primaryId();
-        return new Service.Member(address.toString(), shard, slots(), runs(), reason);
-    }
-
     /** Whether the node is a server without a cluster. */
     public boolean isServer() {
         return ServerReport.isFrom(info);
     }
 
     /**
-     * {@code ok} or {@code fail} as the node itself sees the cluster, {@code down} if the node cannot be asked. A server without a cluster
-     * is {@code ok} if it answers.
+     * {@code ok} or {@code fail} as the node itself sees the cluster, {@code refuses} or {@code busy} if it runs and does not tell, else
+     * {@code down}. A server without a cluster is {@code ok} if it answers.
      */
     public String state() {
-        return !reachable() ? "down" : isServer() ? "ok" : cluster.text("cluster_state");
+        if (!reachable()) {
+            return !runs() ? "down" : refused || locksOut() ? "refuses" : "busy";
+        }
+        return isServer() ? "ok" : cluster.text("cluster_state");
     }
 
     /** The reason that a Granary node reports for a cluster that is down; empty if there is none, and for other servers. */

@@ -37,12 +37,13 @@ public final class Repair {
     public List<String> run(List<RepairStep> steps, Deadline deadline) throws IOException {
         boolean served = false;
         for (RepairStep step : steps) {
-            if (!served && !(step instanceof RepairStep.Cover)) {
+            if (!served && !(step instanceof RepairStep.Cover || step instanceof RepairStep.Promote)) {
                 awaitServing(deadline);
                 served = true;
             }
             progress.accept(step.text());
             switch (step) {
+                case RepairStep.Promote promote -> attempt(() -> promote(promote, deadline));
                 case RepairStep.Cover cover -> attempt(() -> cover(cover));
                 case RepairStep.Settle settle -> attempt(() -> settle(settle, deadline));
                 case RepairStep.Finish finish -> finish(finish, deadline);
@@ -102,6 +103,12 @@ public final class Repair {
         List<NodeReport> primaries = survey.primaries();
         deadline.await(() -> Survey.of(primaries.stream().map(NodeReport::address).toList(), access).reports().stream()
                 .allMatch(report -> report.ok() || !report.reachable()));
+    }
+
+    private void promote(RepairStep.Promote promote, Deadline deadline) throws IOException {
+        if (new Failover(survey, links.access()).run(promote.replica(), promote.manner(), deadline).isEmpty()) {
+            throw new IOException(promote.replica().address() + " has not taken over in time");
+        }
     }
 
     /**

@@ -2,10 +2,10 @@ package io.granary.tools.cluster;
 
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
+import io.granary.tools.cluster.Failover.Manner;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +13,8 @@ import java.util.Map;
 /**
  * The steps after which every slot has one owner with all its keys, and no slot is MIGRATING or IMPORTING ("open").
  *
- * <p>Each slot that is in question (without an owner, with several, or open somewhere) is looked at by itself:
+ * <p>A primary that is down is replaced by its best running replica, if it has one. Each other slot that is in question (without an
+ * owner, with several, or open somewhere) is looked at by itself:
  *
  * <ol>
  *   <li>The owner of the slot is the node that claims it; if several nodes claim it, the one with the highest config epoch,
@@ -36,7 +37,8 @@ public final class RepairPlan {
     private final Survey survey;
     /** How many keys of each slot in question every primary has. */
     private final Map<NodeReport, int[]> keys = new LinkedHashMap<>();
-    private final Map<NodeReport, Integer> load = new HashMap<>();
+    /** How many slots each node has that can get more. */
+    private final Map<NodeReport, Integer> load = new LinkedHashMap<>();
     /** The slots of each kind of repair. The key is a step without slots that describes the repair. */
     private final Map<RepairStep, SlotSet> grouped = new LinkedHashMap<>();
 
@@ -50,6 +52,7 @@ public final class RepairPlan {
     public static List<RepairStep> of(Survey survey, boolean strays, Access access) throws IOException {
         RepairPlan plan = new RepairPlan(survey);
         SlotSet questioned = plan.inQuestion();
+        SlotSet inherited = plan.promotions();
         for (NodeReport primary : survey.primaries()) {
             int[] counts = StrayKeys.counts(primary, strays ? SlotSet.ALL : questioned, access);
             plan.keys.put(primary, counts);
@@ -58,8 +61,28 @@ public final class RepairPlan {
                 questioned = questioned.plus(SlotSet.ALL.minus(primary.slots()).filter(slot -> counts[slot] > 0));
             }
         }
-        questioned.forEach(plan::consider);
+        if (plan.load.isEmpty()) {
+            throw new ClusterUnhealthy("no primary answers");
+        }
+        questioned.minus(inherited).forEach(plan::consider);
         return plan.steps();
+    }
+
+    /** Plans the promotions, and returns their slots. */
+    private SlotSet promotions() {
+        List<NodeReport> owners = survey.owners();
+        boolean majority = 2 * owners.stream().filter(NodeReport::runs).count() > owners.size();
+        SlotSet inherited = SlotSet.EMPTY;
+        for (NodeReport former : survey.down()) {
+            SlotSet slots = former.slots().minus(survey.covered());
+            NodeReport replica = survey.successor(former).orElse(null);
+            if (replica != null && !slots.isEmpty()) {
+                grouped.put(new RepairStep.Promote(NO_SLOTS, former, replica, majority ? Manner.FORCE : Manner.TAKEOVER), slots);
+                load.put(replica, slots.size());
+                inherited = inherited.plus(slots);
+            }
+        }
+        return inherited;
     }
 
     private SlotSet inQuestion() {
@@ -105,7 +128,7 @@ public final class RepairPlan {
 
     /** The primary with the fewest slots. The choice changes only after a number of slots, so that ranges stay together. */
     private NodeReport idlest() {
-        NodeReport least = Collections.min(survey.primaries(), Comparator.comparing(load::get));
+        NodeReport least = Collections.min(load.keySet(), Comparator.comparing(load::get));
         if (idlest == null || load.get(idlest) >= load.get(least) + RUN) {
             idlest = least;
         }
@@ -134,10 +157,11 @@ public final class RepairPlan {
 
     private static int turn(RepairStep step) {
         return switch (step) {
-            case RepairStep.Cover _ -> 0;
-            case RepairStep.Settle _ -> 1;
-            case RepairStep.Finish _ -> 2;
-            case RepairStep.Collect _ -> 3;
+            case RepairStep.Promote _ -> 0;
+            case RepairStep.Cover _ -> 1;
+            case RepairStep.Settle _ -> 2;
+            case RepairStep.Finish _ -> 3;
+            case RepairStep.Collect _ -> 4;
         };
     }
 }

@@ -4,7 +4,7 @@ import io.granary.slots.SlotSet;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** One repair of slots that are in a wrong state. No step removes a key that exists nowhere else. */
+/** One repair of slots that are in a wrong state. No step removes a key that only a running node has. */
 public sealed interface RepairStep {
 
     /** The slots that this step repairs. */
@@ -18,6 +18,25 @@ public sealed interface RepairStep {
 
     /** The same repair for other slots. */
     RepairStep of(SlotSet otherSlots);
+
+    /** Lets a replica replace a primary that the operator has given up. */
+    record Promote(SlotSet slots, NodeReport former, NodeReport replica, Failover.Manner manner) implements RepairStep {
+        @Override
+        public RepairStep of(SlotSet otherSlots) {
+            return new Promote(otherSlots, former, replica, manner);
+        }
+
+        @Override
+        public String kind() {
+            return "promote";
+        }
+
+        @Override
+        public String text() {
+            return Checkup.slots(slots) + " of " + former.address() + ": its replica " + replica.address() + " takes over with "
+                    + Phrases.count(replica.keys(), "key", "keys") + "; writes that this replica lacks are lost";
+        }
+    }
 
     /** Assigns slots without an owner to a node. */
     record Cover(SlotSet slots, NodeReport owner) implements RepairStep {

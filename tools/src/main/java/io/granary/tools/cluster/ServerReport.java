@@ -2,10 +2,10 @@ package io.granary.tools.cluster;
 
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
+import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
-import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -55,7 +55,8 @@ public final class ServerReport {
         return new Survey(known.stream().map(entry -> {
             Address place = Objects.requireNonNull(entry.address());
             NodeReport report = place.equals(top.address()) ? top : place.equals(address) ? first : ask(place, access);
-            return new NodeReport(place, report.problem(), report.refused(), entry, known, report.cluster(), report.info(), keys(report, top));
+            return new NodeReport(place, report.problem(), report.refused(), entry, known, report.cluster(), report.info(), keys(report, top),
+                    report.told());
         }).toList(), access.caller());
     }
 
@@ -68,13 +69,23 @@ public final class ServerReport {
 
     private static NodeReport ask(Address address, Access access) {
         InfoText nothing = InfoText.parse("");
+        List<NodeProblem> told = null;
         try (Connection connection = Connection.open(address, access)) {
+            told = ofServer(NodeReport.askProblems(connection));
+            if (NodeReport.holdsAllCommands(told)) {
+                return new NodeReport(address, NodeReport.PAUSED, false, null, List.of(), nothing, nothing, -1, told);
+            }
             InfoText info = InfoText.parse(connection.text("INFO"));
             // the replicas of a standalone port are members of a cluster, but are not asked about it
-            return new NodeReport(address, null, false, null, List.of(), InfoText.parse("cluster_state:ok"), info, Databases.keys(info));
+            return new NodeReport(address, null, false, null, List.of(), InfoText.parse("cluster_state:ok"), info, Databases.keys(info), told);
         } catch (IOException | IllegalArgumentException | IllegalStateException e) {
-            return new NodeReport(address, NodeReport.reason(e, access), e instanceof ErrorReply, null, List.of(), nothing, nothing, -1);
+            return new NodeReport(address, NodeReport.reason(e, access), NodeReport.isRefusal(e), null, List.of(), nothing, nothing, -1, told);
         }
+    }
+
+    /** Behind a standalone port, a node names the slots of its cluster. Here the server stands for all slots. */
+    public static @Nullable List<NodeProblem> ofServer(@Nullable List<NodeProblem> told) {
+        return told == null ? null : told.stream().map(problem -> problem.slots().isEmpty() ? problem : problem.in(SlotSet.ALL)).toList();
     }
 
     /** The server, its primary and its replicas, as CLUSTER NODES would list them. */

@@ -1,6 +1,5 @@
 package io.granary.tools.cluster;
 
-import io.granary.gossip.Service;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
@@ -18,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The reports of many nodes, taken at the same time, and conclusions from all of them together.
@@ -150,13 +148,13 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return answering().isEmpty() && reports.stream().noneMatch(NodeReport::hasEntry) && reports.stream().anyMatch(NodeReport::locksOut);
     }
 
-    /** The {@linkplain #coveredSlots covered slots}, and those of primaries that run, but do not tell their state to the user of this tool. */
+    /** The {@linkplain #coveredSlots covered slots}, and those of primaries that run, but do not tell their state. */
     public int servedSlots() {
-        return covered().plus(lockedSlots()).size();
+        return ownedByRunning().size();
     }
 
-    SlotSet lockedSlots() {
-        return reports.stream().filter(NodeReport::locksOut).map(NodeReport::slots).reduce(SlotSet.EMPTY, SlotSet::plus);
+    SlotSet ownedByRunning() {
+        return reports.stream().filter(NodeReport::runs).map(NodeReport::slots).reduce(SlotSet.EMPTY, SlotSet::plus);
     }
 
     /** Slots that some reachable primary says it owns. */
@@ -177,39 +175,28 @@ public record Survey(List<NodeReport> reports, Caller caller) {
 
     /** Whether clients are served, as the members of the cluster show it together. */
     public Service service() {
-        Survey members = members();
-        if (members.isLocked()) {
-            return new Service(Service.Level.DEGRADED, OperatorTasks.refusals(members).getFirst().withAdvice());
-        }
-        List<Service.Member> each = members.reports.stream().map(NodeReport::member).toList();
-        Service.Commands commands = new Service.Commands(caller.start(), members.command("fix", ""), members.promotions());
-        return isCluster() ? Service.of(each, commands, members.firstTask()) : Service.ofServers(each, commands, members.firstTask());
+        return Service.of(this, Checkup.all(this, 0));
     }
 
-    /** The most urgent task of the operator. Nodes that were asked for their view of the cluster also have to agree. */
-    private Service.Task firstTask() {
-        boolean views = reports.stream().anyMatch(report -> !report.known().isEmpty());
-        Stream<Finding> problems = views ? Checkup.of(this, 0).stream().filter(Finding::isProblem) : Stream.empty();
-        return Stream.concat(OperatorTasks.in(this).stream(), problems).sorted(Finding.MOST_URGENT_FIRST).findFirst()
-                .map(task -> new Service.Task(task.withAdvice(), task.urgency() != Finding.Urgency.NONE)).orElse(Service.Task.NONE);
+    /** The nodes that answer nothing. */
+    public List<NodeReport> down() {
+        return reports.stream().filter(report -> !report.runs()).toList();
     }
 
-    /** For each primary that is down and has a running replica, a clause with the command that promotes this replica. */
-    public String promotions() {
-        List<NodeReport> owners = reports.stream().filter(report -> !report.slots().isEmpty()).toList();
-        boolean majority = 2 * owners.stream().filter(NodeReport::runs).count() > owners.size();
-        return owners.stream().filter(owner -> !owner.runs())
-                .flatMap(owner -> replicasOf(owner).stream()
-                        .max(Comparator.comparingLong(replica -> replica.info().number("slave_repl_offset")))
-                        .map(replica -> "if " + owner.address() + " or its data is lost for good, run " + promotion(replica, majority))
-                        .stream())
-                .collect(Collectors.joining("; "));
+    /** The primaries with slots, also those that are down. */
+    public List<NodeReport> owners() {
+        return reports.stream().filter(report -> !report.slots().isEmpty()).toList();
     }
 
-    /** @param majority whether enough primaries run to elect the replica */
-    private String promotion(NodeReport replica, boolean majority) {
-        return isCluster() ? command("failover", replica.address() + (majority ? " --force" : " --takeover"))
-                : command("call", "REPLICAOF NO ONE --only-node " + replica.address());
+    /** The running replica that has most of the data of a primary. */
+    public Optional<NodeReport> successor(NodeReport primary) {
+        return replicasOf(primary).stream().max(Comparator.comparingLong(replica -> replica.info().number("slave_repl_offset")));
+    }
+
+    /** The other nodes that a problem names, as far as they are members. */
+    public List<NodeReport> involved(NodeProblem problem) {
+        return reports.stream().filter(report -> problem.nodes().contains(report.address().toString())
+                || report.hasEntry() && problem.nodes().contains(String.valueOf(report.self().address()))).toList();
     }
 
     /** A command for this cluster that the operator can type as it is. */

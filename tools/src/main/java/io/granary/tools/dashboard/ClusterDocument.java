@@ -1,18 +1,16 @@
 package io.granary.tools.dashboard;
 
-import io.granary.gossip.Service;
-import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Caller;
 import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.Finding;
+import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.NodeEntry;
 import io.granary.tools.cluster.OpenSlot;
-import io.granary.tools.cluster.OperatorTasks;
+import io.granary.tools.cluster.Service;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.move.MigrationJob;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -49,9 +47,8 @@ record ClusterDocument(
     record Move(String source, String target, int[] slots, String state) {}
 
     private static final int PROBLEMS_SHOWN = 8;
-    /** States without a problem, or with one that {@link OperatorTasks} explains better. */
-    private static final Set<NodePicture.State> TOLD_AS_TASKS =
-            Set.of(NodePicture.State.OK, NodePicture.State.NO_LINK, NodePicture.State.SYNCING, NodePicture.State.REFUSES);
+    /** The picture of the shards shows these. */
+    private static final Set<Kind> IN_THE_PICTURE = Set.of(Kind.REPLICA_NONE, Kind.SAME_HOST, Kind.BUILDS_DIFFER);
 
     /**
      * @param shards the numbers of the shards by the IDs of their nodes
@@ -61,14 +58,12 @@ record ClusterDocument(
     static ClusterDocument of(Picture picture, Map<String, Integer> shards, Map<String, List<OpenSlot>> left, Caller caller) {
         Survey survey = new Survey(picture.nodes().stream()
                 .map(node -> node.report(picture.topology(), left.getOrDefault(node.id(), List.of()))).toList(), caller);
-        Service service = survey.service();
-        List<String> problems = problems(picture, survey);
-        List<Finding> tasks = OperatorTasks.in(survey);
-        tasks.stream().filter(Finding::isProblem).map(Finding::withAdvice).forEach(problems::add);
-        List<String> warnings = Stream.concat(tasks.stream().filter(task -> !task.isProblem()), Checkup.inOneZone(survey).stream())
-                .map(Finding::withAdvice).filter(text -> !service.text().endsWith(text)).limit(PROBLEMS_SHOWN).toList();
-        return new ClusterDocument(picture.atMs(), survey.isCluster(), problems.isEmpty(), service.text(),
-                service.level().name().toLowerCase(Locale.ROOT), shown(problems, service), warnings, picture.topology().slotsCovered(),
+        List<Finding> findings = Checkup.all(survey, 0);
+        Service service = Service.of(survey, findings);
+        List<Finding> others = service.besides(findings).stream().filter(finding -> !IN_THE_PICTURE.contains(finding.kind())).toList();
+        List<String> warnings = others.stream().filter(finding -> !finding.isProblem()).map(Finding::withAdvice).limit(PROBLEMS_SHOWN).toList();
+        return new ClusterDocument(picture.atMs(), survey.isCluster(), findings.stream().noneMatch(Finding::isProblem), service.text(),
+                service.level().name().toLowerCase(Locale.ROOT), problems(others), warnings, picture.topology().slotsCovered(),
                 survey.lastBackup(), values(picture.total()),
                 picture.nodes().stream().map(node -> of(node, shards.getOrDefault(node.id(), -1), picture.topology())).toList(), moves(picture));
     }
@@ -105,42 +100,10 @@ record ClusterDocument(
         return moves;
     }
 
-    private static List<String> problems(Picture picture, Survey survey) {
-        List<String> problems = new ArrayList<>();
-        int missing = Slot.COUNT - picture.topology().slotsCovered();
-        if (missing > 0) {
-            problems.add(missing + (missing == 1 ? " slot has" : " slots have") + " no owner");
-        }
-        // all nodes usually call the cluster down for one reason
-        Map<String, List<String>> witnesses = new LinkedHashMap<>();
-        for (NodePicture node : picture.nodes()) {
-            String address = node.address().toString();
-            if (node.state() == NodePicture.State.CLUSTER_DOWN) {
-                String reason = survey.withAddresses(node.sample().cluster().text("cluster_down_reason"));
-                witnesses.computeIfAbsent(reason, _ -> new ArrayList<>()).add(address);
-            } else if (!TOLD_AS_TASKS.contains(node.state())) {
-                problems.add(address + " " + problem(node));
-            }
-        }
-        witnesses.forEach((reason, nodes) -> problems.add(
-                "cluster down" + (reason.isEmpty() ? "" : ", because " + reason) + ": " + String.join(", ", nodes)));
-        return problems;
-    }
-
-    /** The first problems that the first line does not say. */
-    private static List<String> shown(List<String> problems, Service service) {
-        List<String> others = problems.stream().filter(problem -> !service.text().endsWith(problem)).toList();
-        int more = others.size() - PROBLEMS_SHOWN;
-        return more <= 0 ? others : Stream.concat(others.stream().limit(PROBLEMS_SHOWN),
+    private static List<String> problems(List<Finding> findings) {
+        List<String> all = findings.stream().filter(Finding::isProblem).map(Finding::withAdvice).toList();
+        int more = all.size() - PROBLEMS_SHOWN;
+        return more <= 0 ? all : Stream.concat(all.stream().limit(PROBLEMS_SHOWN),
                 Stream.of("and " + more + (more == 1 ? " more problem" : " more problems"))).toList();
-    }
-
-    private static String problem(NodePicture node) {
-        return switch (node.state()) {
-            case OK, CLUSTER_DOWN, NO_LINK, SYNCING, REFUSES -> "";
-            case DOWN -> "does not answer: " + node.problem();
-            case LOADING -> "is loading its data";
-            case SUSPECTED -> "cannot be reached by other nodes";
-        };
     }
 }

@@ -1,9 +1,11 @@
 package io.granary.tools.dashboard;
 
+import io.granary.node.problem.Effect;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.NodeEntry;
+import io.granary.tools.cluster.NodeProblem;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.OpenSlot;
 import java.util.List;
@@ -28,6 +30,10 @@ record NodePicture(
         /** It answers, but calls the cluster down. */
         CLUSTER_DOWN,
         LOADING,
+        /** It runs, but serves no client of some slots. */
+        NO_SERVICE,
+        /** It refuses the writes to some slots. */
+        NO_WRITES,
         /** A replica without a link to its primary. */
         NO_LINK,
         /** A replica that receives all data of its primary. */
@@ -41,7 +47,7 @@ record NodePicture(
 
     static State state(Sample sample, NodeEntry entry, @Nullable String problem) {
         if (problem != null) {
-            return NodeReport.isLockout(problem) ? State.REFUSES : State.DOWN;
+            return NodeReport.isLockout(problem) || NodeReport.isBusy(problem) ? State.REFUSES : State.DOWN;
         }
         InfoText info = sample.info();
         if (info.number("loading") == 1) {
@@ -52,6 +58,11 @@ record NodePicture(
         }
         if (sample.cluster().text("cluster_state").equals("fail")) {
             return State.CLUSTER_DOWN;
+        }
+        List<Effect> effects = Objects.requireNonNullElse(sample.problems(), List.<NodeProblem>of()).stream()
+                .filter(each -> each.slots().intersects(SlotSet.of(entry.slots()))).map(NodeProblem::effect).toList();
+        if (effects.contains(Effect.NO_SERVICE) || effects.contains(Effect.NO_WRITES)) {
+            return effects.contains(Effect.NO_SERVICE) ? State.NO_SERVICE : State.NO_WRITES;
         }
         return entry.flags().contains("fail") ? State.SUSPECTED : State.OK;
     }
@@ -79,6 +90,7 @@ record NodePicture(
         NodeEntry entry = Objects.requireNonNull(topology.entries().get(id));
         NodeEntry self = new NodeEntry(id, address, entry.busPort(), entry.hostname(), entry.flags(), entry.primaryId(),
                 entry.configEpoch(), entry.connected(), slots.ranges(), open);
-        return new NodeReport(address, problem, false, self, List.of(), sample.cluster(), sample.info(), keys());
+        return new NodeReport(address, problem, false, self, List.of(), sample.cluster(), sample.info(), keys(),
+                problem == null ? sample.problems() : null);
     }
 }

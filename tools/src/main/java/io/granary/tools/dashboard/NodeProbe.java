@@ -6,13 +6,15 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.cluster.NodeProblem;
+import io.granary.tools.cluster.NodeReport;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +34,7 @@ final class NodeProbe {
     }
 
     /**
-     * Asks the questions in one piece. A question that the node refuses, because its version or the user's rights do not allow
+     * Asks the questions. A question that the node refuses, because its version or the user's rights do not allow
      * it, is not asked again over this connection. Without an answer to INFO the node is of no use, and its refusal is thrown.
      */
     Map<Question, Frame> ask(Set<Question> questions) throws IOException {
@@ -41,23 +43,29 @@ final class NodeProbe {
                 refused.clear();
                 connection = Connection.open(address, access);
             }
-            List<Question> asked = questions.stream().filter(question -> !refused.contains(question)).toList();
-            List<Object[]> commands = new ArrayList<>();
-            asked.forEach(question -> commands.add(question.command()));
-            return answers(asked, connection.callAll(commands));
+            // during a pause of all commands, the reply to this question would wait for the replies to the others
+            Map<Question, Frame> answers = answers(connection, questions.stream().filter(question -> question == Question.PROBLEMS));
+            Frame problems = answers.get(Question.PROBLEMS);
+            if (problems != null && NodeReport.holdsAllCommands(NodeProblem.parseAll(problems))) {
+                throw new IOException(NodeReport.PAUSED);
+            }
+            answers.putAll(answers(connection, questions.stream().filter(question -> question != Question.PROBLEMS)));
+            return answers;
         } catch (IOException | RuntimeException e) {
             close();
             throw e;
         }
     }
 
-    private Map<Question, Frame> answers(List<Question> asked, List<Frame> replies) throws ErrorReply {
+    private Map<Question, Frame> answers(Connection node, Stream<Question> questions) throws IOException {
+        List<Question> asked = questions.filter(question -> !refused.contains(question)).toList();
+        List<Frame> replies = node.callAll(asked.stream().map(Question::command).toList());
         Map<Question, Frame> answers = new EnumMap<>(Question.class);
         for (int i = 0; i < asked.size(); i++) {
             Question question = asked.get(i);
             if (!(replies.get(i) instanceof ErrorFrame(String message))) {
                 answers.put(question, replies.get(i));
-            } else if (question == Question.INFO) {
+            } else if (question == Question.INFO || NodeReport.isFull(message)) {
                 throw new ErrorReply(message);
             } else if (message.startsWith("ERR") || message.startsWith("NOPERM")) {
                 refused.add(question);

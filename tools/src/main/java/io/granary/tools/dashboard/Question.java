@@ -5,6 +5,8 @@ import java.util.List;
 
 /** What the dashboard asks nodes regularly. */
 enum Question {
+    /** What is wrong with the node; known to Granary since 0.3. */
+    PROBLEMS("PROBLEMS"),
     INFO("INFO"),
     ID("CLUSTER", "MYID"),
     CLUSTER("CLUSTER", "INFO"),

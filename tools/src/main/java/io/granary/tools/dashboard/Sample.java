@@ -6,6 +6,7 @@ import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.Databases;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.NodeEntry;
+import io.granary.tools.cluster.NodeProblem;
 import io.granary.tools.cluster.ServerReport;
 import io.granary.tools.move.MigrationJob;
 import java.util.List;
@@ -19,21 +20,22 @@ import org.jspecify.annotations.Nullable;
  * @param questions how many commands the dashboard has sent to this node since it connected
  * @param known the cluster as the node sees it; empty if it was not asked for it this time
  * @param self what the node last said about itself; null if it has never been asked
+ * @param problems null if the node has not told them this time
  */
 record Sample(
         long atNs, long questions, String id, InfoText info, InfoText cluster, List<NodeEntry> known, @Nullable NodeEntry self,
         Latencies latencies, List<MigrationJob> migrations, List<SlowCall> slowCalls, List<BlockedClient> blocked,
-        Map<String, String> configuration) {
+        Map<String, String> configuration, @Nullable List<NodeProblem> problems) {
 
     private static final InfoText NOTHING = InfoText.parse("");
 
     static final Sample NONE = new Sample(
-            0, 0, "", NOTHING, NOTHING, List.of(), null, Latencies.NONE, List.of(), List.of(), List.of(), Map.of());
+            0, 0, "", NOTHING, NOTHING, List.of(), null, Latencies.NONE, List.of(), List.of(), List.of(), Map.of(), null);
 
     /** This sample with newer answers. */
     Sample with(Map<Question, Frame> answers, long nowNs) {
         Sample next = new Sample(nowNs, questions + answers.size(), id, info, cluster, List.of(), self, latencies, migrations,
-                slowCalls, blocked, configuration);
+                slowCalls, blocked, configuration, null);
         for (Map.Entry<Question, Frame> answer : answers.entrySet()) {
             next = next.with(answer.getKey(), answer.getValue());
         }
@@ -51,7 +53,8 @@ record Sample(
             return this;
         }
         List<NodeEntry> view = !isServer() || info.text("master_link_status").equals("up") ? List.of() : ServerReport.view(node, info);
-        return new Sample(atNs, questions, "", info, cluster, view, null, latencies, List.of(), slowCalls, blocked, configuration);
+        return new Sample(atNs, questions, "", info, cluster, view, null, latencies, List.of(), slowCalls, blocked, configuration,
+                ServerReport.ofServer(problems));
     }
 
     /** Whether the node is a server without a cluster. */
@@ -71,7 +74,8 @@ record Sample(
                         .filter(MigrationJob::isRunning).toList() : migrations,
                 question == Question.SLOW_CALLS ? SlowCall.all(answer, slowCalls) : slowCalls,
                 question == Question.CLIENTS ? BlockedClient.all(answer.text()) : blocked,
-                question == Question.CONFIGURATION ? Replies.texts(answer) : configuration);
+                question == Question.CONFIGURATION ? Replies.texts(answer) : configuration,
+                question == Question.PROBLEMS ? NodeProblem.parseAll(answer) : problems);
     }
 
     /** A number of INFO, or 0 if the node does not report it. */

@@ -3,8 +3,8 @@ package io.granary.tools.granary;
 import io.granary.slots.Slot;
 import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.Finding;
+import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.NodeReport;
-import io.granary.tools.cluster.OperatorTasks;
 import io.granary.tools.cluster.StrayKeys;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,11 +23,12 @@ import picocli.CommandLine.Parameters;
 @Command(name = "check",
         description = {
             "Checks a cluster for problems.",
-            "Reports nodes that are down, slots with no owner or several owners, open slots, nodes that disagree, and replicas "
-                    + "that are not connected to their primary. The exit code is 3 if there is a problem."})
+            "Reports what each node says is wrong with it, nodes that are down, slots with no owner or several owners, and nodes that "
+                    + "disagree. The exit code is 3 if there is a problem."})
 final class CheckCommand implements Callable<Integer> {
 
     private static final int HOT_KEYS_SECONDS_MAX = 3600;
+    private static final Set<Kind> REPAIRED = Set.of(Kind.SLOT_UNCOVERED, Kind.SLOT_OWNERS, Kind.SLOT_OPEN, Kind.STRAY_KEYS, Kind.VIEW_DIFFERS);
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_SERVER)
     private List<String> node = List.of();
@@ -53,9 +55,7 @@ final class CheckCommand implements Callable<Integer> {
         Screen screen = options.screen();
         Survey survey = options.withServers(node);
         Usage.require(options.spec(), !strayKeys || survey.isCluster(), "--search-multiple-owners needs a cluster");
-        List<Finding> findings = new ArrayList<>(Checkup.of(survey, replicas));
-        findings.addAll(OperatorTasks.ofNodes(survey));
-        findings.addAll(Checkup.builds(survey));
+        List<Finding> findings = new ArrayList<>(Checkup.all(survey, replicas));
         if (strayKeys) {
             findings.addAll(StrayKeys.in(survey, options.access()).findings());
         }
@@ -75,22 +75,17 @@ final class CheckCommand implements Callable<Integer> {
         }
         screen.print(facts);
         screen.sayService(survey);
-        String first = survey.service().text();
-        for (Finding finding : findings) {
-            if (!first.endsWith(finding.withAdvice())) {
-                screen.say(finding);
-            }
-        }
+        survey.service().besides(findings).forEach(screen::say);
         moves.show(screen);
         if (hotKeys != null) {
             hotKeys.show(screen);
         }
         screen.say(verdict(survey.members(), ok, screen));
-        if (backup > 0 && findings.stream().noneMatch(finding -> finding.kind() == Finding.Kind.BACKUP_OLD)) {
+        if (backup > 0 && findings.stream().noneMatch(finding -> finding.kind() == Kind.BACKUP_OLD)) {
             screen.say("The last backup is " + StatusCommand.uptime(backupAge) + " old");
         }
         // with a primary down, its slots come back when it starts
-        if (survey.reachable() && findings.stream().anyMatch(finding -> finding.isProblem() && !finding.slots().isEmpty())) {
+        if (survey.reachable() && findings.stream().anyMatch(finding -> REPAIRED.contains(finding.kind()))) {
             screen.say(survey.command("fix", "") + " repairs the slots; with --dry-run it only shows its plan");
         }
         return ok ? ExitCode.OK : ExitCode.UNHEALTHY;
@@ -99,7 +94,7 @@ final class CheckCommand implements Callable<Integer> {
     private static String verdict(Survey survey, boolean ok, Screen screen) {
         int primaries = survey.primaries().size();
         int answering = survey.answering().size();
-        int down = survey.reports().size() - answering;
+        int down = survey.down().size();
         String subject = survey.isCluster() ? "The cluster" : "The server";
         return (ok ? screen.good(subject + " is ok") : screen.inColour(survey.service().level(), subject + " is not ok")) + ": "
                 + Table.counted(primaries, "primary", "primaries") + ", "
@@ -131,6 +126,11 @@ final class CheckCommand implements Callable<Integer> {
         }
         facts.put("nodes", finding.nodes());
         facts.put("slots", NodeFacts.ranges(finding.slots()));
+        facts.put("code", finding.code());
+        facts.put("effect", finding.effect().label());
+        if (finding.sinceMs() > 0) {
+            facts.put("since", finding.sinceMs());
+        }
         return facts;
     }
 }

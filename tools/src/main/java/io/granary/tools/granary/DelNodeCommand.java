@@ -1,6 +1,7 @@
 package io.granary.tools.granary;
 
 import io.granary.tools.client.Address;
+import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Leaving;
 import io.granary.tools.cluster.Links;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -21,7 +23,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Removes a node without slots from its cluster.",
             "The replicas of the node get other primaries first. Then the other nodes forget the node, and the node is reset. "
-                    + "The node may be down."})
+                    + "The node may be down. If a primary waits for its data, the command asks first."})
 final class DelNodeCommand implements Callable<Integer> {
 
     @Parameters(arity = "1..2", paramLabel = "[HOST:PORT] NODE",
@@ -44,6 +46,12 @@ final class DelNodeCommand implements Callable<Integer> {
             String objection = leaving.objection().orElse(null);
             if (objection != null) {
                 throw new IOException(objection + "; nothing was changed");
+            }
+            Optional<NodeReport> waiting = leaving.waitingPrimary();
+            if (waiting.isPresent()) {
+                screen.say(Checkup.slots(waiting.get().slots()) + " of " + waiting.get().address() + ": it has started without all of its data; "
+                        + "writes that only " + leaver.address() + " has are lost");
+                options.consent().require(screen, "Do this?");
             }
             Map<NodeReport, NodeReport> moved = leaving.moveReplicas(deadline).orElseThrow(() -> new IOException(
                     "a replica of " + leaver.address() + " has not got another primary's data after " + options.timeout()

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.slots.SlotSet;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.ClusterUnhealthy;
@@ -7,7 +8,6 @@ import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
-import io.granary.tools.cluster.OperatorTasks;
 import io.granary.tools.cluster.Repair;
 import io.granary.tools.cluster.RepairPlan;
 import io.granary.tools.cluster.RepairStep;
@@ -17,8 +17,8 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -47,8 +47,8 @@ final class FixCommand implements Callable<Integer> {
 
     @Option(names = {"--fix-with-unreachable-primaries", "--fix-with-unreachable-masters",
             "--cluster-fix-with-unreachable-primaries", "--cluster-fix-with-unreachable-masters"},
-            description = "continue although a primary does not reply. Its slots are assigned to other primaries without their "
-                    + "keys. When it comes back, it deletes these keys")
+            description = "give up the primaries that are down. A running replica takes over with the data that it has. The slots of a "
+                    + "primary without one go to other primaries without their keys. When it comes back, it deletes these keys")
     private boolean unreachablePrimaries;
 
     @Option(names = {"--replace", "--cluster-replace"},
@@ -61,40 +61,60 @@ final class FixCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Screen screen = options.screen();
-        Survey survey = options.cluster(node).members();
-        requirePrimaries(survey);
+        Survey survey = surveyWithoutDoubt();
         List<RepairStep> steps = RepairPlan.of(survey, strayKeys, options.access());
         if (steps.isEmpty()) {
             screen.say("nothing is wrong with the slots");
         }
+        for (NodeReport lost : survey.down()) {
+            SlotSet slots = lost.slots().minus(survey.covered());
+            if (!slots.isEmpty() && survey.successor(lost).isEmpty()) {
+                screen.say("  " + Checkup.slots(slots) + " of " + lost.address() + ": no replica runs, so their keys are lost");
+            }
+        }
         steps.forEach(step -> screen.say("  " + step.text()));
         if (dryRun || steps.isEmpty()) {
-            List<Finding> findings = Checkup.of(survey, 0);
-            screen.print(facts(steps, findings, List.of()));
-            return steps.isEmpty() && isOk(findings) ? ExitCode.OK : ExitCode.UNHEALTHY;
+            if (steps.isEmpty()) {
+                problems(survey).forEach(screen::say);
+            }
+            screen.print(facts(steps, survey, List.of()));
+            return steps.isEmpty() && isOk(survey) ? ExitCode.OK : ExitCode.UNHEALTHY;
         }
         options.consent().require(screen, "Do this?");
         return repair(survey, steps);
     }
 
-    private void requirePrimaries(Survey survey) throws ClusterUnhealthy {
-        // such a primary may serve clients, so another one must not get its slots
-        if (survey.reports().stream().anyMatch(report -> report.locksOut() && !report.slots().isEmpty())) {
-            throw new ClusterUnhealthy(OperatorTasks.refusals(survey).getFirst().withAdvice());
+    /** A survey in which each primary with slots tells its state, or is given up and heard by no node. */
+    private Survey surveyWithoutDoubt() throws IOException {
+        Survey survey = options.cluster(node).members();
+        if (unreachablePrimaries && hearsay(survey).isPresent()) {
+            options.screen().say("... waiting until the other nodes regard the silent primaries as failed");
+            options.deadline().await(() -> hearsay(options.cluster(node).members()).isEmpty());
+            survey = options.cluster(node).members();
         }
-        List<NodeReport> down = survey.reports().stream().filter(report -> !report.reachable() && report.isPrimary())
-                .filter(report -> !report.slots().isEmpty()).toList();
-        if (!down.isEmpty() && !unreachablePrimaries) {
-            String start = survey.caller().start();
-            String promotions = survey.promotions();
-            throw new ClusterUnhealthy("primaries with slots do not answer: "
-                    + down.stream().map(primary -> primary.address().toString()).collect(Collectors.joining(", "))
-                    + "; start them" + (start.isEmpty() ? "" : " with " + start) + (promotions.isEmpty() ? "" : "; " + promotions)
-                    + "; if all nodes of a shard are lost for good, --fix-with-unreachable-primaries gives their keys up");
+        boolean givesUp = survey.owners().stream().anyMatch(owner -> !owner.runs());
+        // such a node may serve clients, or be the replica that has the keys
+        List<String> untold = survey.reports().stream().filter(each -> each.runs() && !each.reachable() && (givesUp || !each.slots().isEmpty()))
+                .map(each -> each.address().toString()).toList();
+        Optional<String> reason = problems(survey).stream()
+                .filter(finding -> finding.kind() == Finding.Kind.NODE_DOWN && finding.nodes().stream().anyMatch(untold::contains))
+                .map(Finding::withAdvice).findFirst();
+        if (reason.isEmpty() && givesUp) {
+            reason = unreachablePrimaries ? hearsay(survey) : problems(survey).stream()
+                    .filter(finding -> finding.urgency() == Finding.Urgency.OWNER_DOWN).map(Finding::withAdvice).findFirst();
         }
-        if (survey.primaries().isEmpty()) {
-            throw new ClusterUnhealthy("no primary answers");
+        if (reason.isPresent()) {
+            throw new ClusterUnhealthy(reason.get());
         }
+        return survey;
+    }
+
+    /** Names a primary that does not answer this tool, but another node. It still has its keys, and may serve clients. */
+    private static Optional<String> hearsay(Survey survey) {
+        return survey.owners().stream().filter(owner -> !owner.runs()).flatMap(owner -> survey.answering().stream()
+                .filter(witness -> witness.known().stream().anyMatch(entry -> entry.id().equals(owner.id()) && entry.connected() && !entry.isFailing()))
+                .map(witness -> owner.address() + " does not answer this tool (" + owner.problem() + "), but " + witness.address()
+                        + " hears it, so it keeps its slots; nothing was changed")).findFirst();
     }
 
     private Integer repair(Survey survey, List<RepairStep> steps) throws IOException {
@@ -106,33 +126,39 @@ final class FixCommand implements Callable<Integer> {
         try (Links links = new Links(options.access().waiting(style.timeoutMs() + PATIENCE_MS))) {
             failures = new Repair(survey, links, style, text -> screen.say("... " + text)).run(steps, deadline);
         }
-        List<Finding> findings = afterwards(survey, failures.isEmpty() ? deadline : Deadline.inMs(PATIENCE_MS));
+        Survey after = afterwards(survey, failures.isEmpty() ? deadline : Deadline.inMs(PATIENCE_MS));
+        List<Finding> problems = problems(after);
         failures.forEach(failure -> screen.warn("granary: " + failure));
-        findings.stream().filter(Finding::isProblem).forEach(finding -> screen.warn(finding.text()));
-        screen.print(facts(steps, findings, failures));
-        screen.say(isOk(findings) ? screen.good("The cluster is ok") : screen.bad("The cluster is not ok"));
-        return !isOk(findings) ? ExitCode.UNHEALTHY : failures.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
+        problems.forEach(finding -> screen.warn(finding.withAdvice()));
+        screen.print(facts(steps, after, failures));
+        screen.say(!isOk(after) ? screen.bad("The cluster is not ok") : screen.good(problems.isEmpty() ? "The cluster is ok" : "The slots are ok"));
+        return !isOk(after) ? ExitCode.UNHEALTHY : failures.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
     }
 
-    /** The problems that remain after all nodes agree, or after the deadline. Nodes that are down are not waited for. */
-    private List<Finding> afterwards(Survey survey, Deadline deadline) throws IOException {
+    /** The cluster after all nodes agree, or after the deadline. Nodes that are down are not waited for. */
+    private Survey afterwards(Survey survey, Deadline deadline) throws IOException {
         List<Address> seeds = survey.answering().stream().map(NodeReport::address).toList();
         deadline.await(() -> Checkup.of(Survey.spreadingFrom(seeds, options.access()), 0).stream()
                 .noneMatch(finding -> finding.isProblem() && finding.kind() != Finding.Kind.NODE_DOWN));
-        return Checkup.of(Survey.spreadingFrom(seeds, options.access()), 0);
+        return Survey.spreadingFrom(seeds, options.access());
     }
 
-    private static boolean isOk(List<Finding> findings) {
-        return findings.stream().noneMatch(Finding::isProblem);
+    private static List<Finding> problems(Survey survey) {
+        return Checkup.all(survey, 0).stream().filter(Finding::isProblem).toList();
     }
 
-    private Map<String, Object> facts(List<RepairStep> steps, List<Finding> findings, List<String> failures) {
+    /** The memory and the disks of the nodes do not count, because this verb cannot repair them. */
+    private static boolean isOk(Survey survey) {
+        return Checkup.of(survey, 0).stream().noneMatch(Finding::isProblem);
+    }
+
+    private Map<String, Object> facts(List<RepairStep> steps, Survey survey, List<String> failures) {
         Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", isOk(findings));
+        facts.put("ok", isOk(survey));
         facts.put("dryRun", dryRun);
         facts.put("steps", steps.stream().map(FixCommand::facts).toList());
         facts.put("failures", failures);
-        facts.put("problems", findings.stream().filter(Finding::isProblem).map(CheckCommand::facts).toList());
+        facts.put("problems", problems(survey).stream().map(CheckCommand::facts).toList());
         return facts;
     }
 

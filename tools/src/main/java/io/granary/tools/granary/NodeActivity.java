@@ -87,7 +87,7 @@ record NodeActivity(NodeReport report, @Nullable NodeReport primary) {
 
     String state() {
         if (!report.reachable()) {
-            return "down: " + report.problem();
+            return report.state() + ": " + report.problem();
         }
         if (report.info().number("loading") == 1) {
             return "loading";

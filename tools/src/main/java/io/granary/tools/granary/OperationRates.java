@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.tools.client.Access;
 import io.granary.tools.cluster.NodeReport;
 import java.util.HashMap;
 import java.util.Map;
@@ -14,12 +15,12 @@ final class OperationRates {
 
     private record Look(long commands, long atNs) {}
 
-    private final int ownCommands;
+    private final Access access;
     private final Map<String, Look> before = new HashMap<>();
 
-    /** @param ownCommands how many commands the tool itself runs on a node for each sample */
-    OperationRates(int ownCommands) {
-        this.ownCommands = ownCommands;
+    /** @param access how the tool takes its samples */
+    OperationRates(Access access) {
+        this.access = access;
     }
 
     /**
@@ -31,6 +32,6 @@ final class OperationRates {
         Look last = before.put(report.id(), new Look(commands, nowNs));
         boolean counted = last != null && last.commands() >= 0 && last.commands() <= commands;
         return !counted ? report.info().number("instantaneous_ops_per_sec")
-                : Math.round(Math.max(0, commands - last.commands() - ownCommands) * NS_PER_SECOND / (nowNs - last.atNs()));
+                : Math.round(Math.max(0, commands - last.commands() - report.commands(access)) * NS_PER_SECOND / (nowNs - last.atNs()));
     }
 }

@@ -1,27 +1,30 @@
 package io.granary.tools.granary;
 
-import io.granary.gossip.Service;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
+import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.Difference;
 import io.granary.tools.cluster.Finding;
+import io.granary.tools.cluster.Finding.Kind;
+import io.granary.tools.cluster.Finding.Urgency;
 import io.granary.tools.cluster.NodeEntry;
 import io.granary.tools.cluster.NodeReport;
-import io.granary.tools.cluster.OperatorTasks;
+import io.granary.tools.cluster.Service;
 import io.granary.tools.cluster.StandaloneReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -37,6 +40,8 @@ final class StatusCommand implements Callable<Integer> {
     private static final String RANGES = "ranges";
     /** The columns that a narrow terminal omits, in this order. */
     private static final List<String> DISPENSABLE = List.of("uptime", "memory", RANGES, "keys", "node", "zone", "of", "slots");
+    /** The table and the line with the versions show these. */
+    private static final Set<Kind> ONLY_IN_CHECK = Set.of(Kind.SLOT_UNCOVERED, Kind.REPLICA_NONE, Kind.SAME_HOST, Kind.BUILDS_DIFFER);
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_SERVER)
     private List<String> node = List.of();
@@ -72,9 +77,8 @@ final class StatusCommand implements Callable<Integer> {
 
     /** What the first line does not say. The table shows the nodes that are down. */
     private static List<Finding> otherTasks(Survey survey) {
-        String first = survey.service().text();
-        return Stream.concat(OperatorTasks.in(survey).stream(), Checkup.inOneZone(survey).stream())
-                .filter(finding -> !first.endsWith(finding.withAdvice())).toList();
+        return survey.service().besides(Checkup.all(survey, 0)).stream().filter(finding -> !ONLY_IN_CHECK.contains(finding.kind()))
+                .filter(finding -> finding.kind() != Kind.NODE_DOWN || finding.urgency() == Urgency.LOCKED_OUT || finding.source() != null).toList();
     }
 
     private static Optional<String> builds(Survey survey) {
@@ -127,10 +131,10 @@ final class StatusCommand implements Callable<Integer> {
         survey.reports().stream().filter(NodeReport::reachable)
                 .forEach(report -> servers.put(report, StandaloneReport.of(report.info())));
         int count = servers.values().stream().mapToInt(List::size).max().orElse(0);
-        return IntStream.range(0, count).boxed().flatMap(server -> standaloneServer(servers, server).stream()).toList();
+        return IntStream.range(0, count).boxed().flatMap(server -> standaloneServer(survey, servers, server).stream()).toList();
     }
 
-    private static Optional<String> standaloneServer(Map<NodeReport, List<StandaloneReport>> servers, int number) {
+    private static Optional<String> standaloneServer(Survey survey, Map<NodeReport, List<StandaloneReport>> servers, int number) {
         Map<NodeReport, StandaloneReport> reports = new LinkedHashMap<>();
         servers.forEach((node, all) -> {
             if (number < all.size()) {
@@ -139,8 +143,10 @@ final class StatusCommand implements Callable<Integer> {
         });
         String ports = reports.values().stream().map(StandaloneReport::port).filter(port -> port > 0).distinct().map(String::valueOf)
                 .collect(Collectors.joining(", "));
-        Optional<String> owner = reports.entrySet().stream().filter(entry -> entry.getValue().served()).findFirst()
-                .map(entry -> " is at " + entry.getKey().address() + ", with " + Table.counted(entry.getValue().keys(), "key", "keys"));
+        // the owner's INFO does not mention a server for which it has neither a port nor keys
+        Optional<String> owner = survey.primaries().stream().filter(primary -> primary.slots().contains(StandaloneDatabases.slotOfServer(number)))
+                .max(Comparator.comparingLong(primary -> primary.self().configEpoch())).map(primary -> " is at " + primary.address() + ", with "
+                        + Table.counted(reports.getOrDefault(primary, new StandaloneReport(0, true, 0)).keys(), "key", "keys"));
         return ports.isEmpty() ? Optional.empty()
                 : Optional.of("The standalone server on port " + ports + owner.orElse(" has no owner at present"));
     }
@@ -176,6 +182,7 @@ final class StatusCommand implements Callable<Integer> {
             facts.put("slots", survey.servedSlots());
         }
         facts.put("nodes", survey.reports().stream().map(NodeFacts::of).toList());
+        facts.put("problems", Checkup.all(survey, 0).stream().filter(Finding::isProblem).map(CheckCommand::facts).toList());
         differences.ifPresent(found -> facts.put("differences", found.stream().map(difference -> Map.of(
                 "item", difference.item(), "nodes", difference.nodes().stream().map(Address::toString).toList())).toList()));
         return facts;

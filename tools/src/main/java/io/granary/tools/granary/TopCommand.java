@@ -1,7 +1,7 @@
 package io.granary.tools.granary;
 
-import io.granary.gossip.Service;
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.Service;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -50,7 +50,7 @@ final class TopCommand implements Callable<Integer> {
                 "--interval must be in 0.1..86400");
         Seeds seeds = options.seeds(node);
         Screen screen = options.screen();
-        OperationRates rates = new OperationRates(NodeReport.commands(options.access()));
+        OperationRates rates = new OperationRates(options.access());
         Survey first = seeds.withServers(options.access());
         seeds.requireAnswer(first);
         if (once || screen.json()) {

@@ -89,7 +89,7 @@ class AdviceTest extends EmbeddedStories {
 
         replica.stop();
         primary.stop();
-        assertThat(advice("No client is served")).endsWith("; start " + primary.address() + " and " + replica.address());
+        assertThat(advice("No client is served")).contains("; start " + primary.address() + " and " + replica.address() + "; ");
         primary.start();
         replica.start();
         awaitValue(2, KEY_OF_LAST_PRIMARY);
@@ -98,10 +98,11 @@ class AdviceTest extends EmbeddedStories {
         replica.stop();
         primary.stop();
         replica.start();
-        Run.following(advice(" --force"));
+        String promotion = advice("start " + primary.address() + "; if it is lost for good");
+        assertThat(Run.following(ExitCode.UNHEALTHY, promotion + " --yes").out()).contains(replica.address() + " takes over with 1 key");
         awaitValue(second, KEY_OF_LAST_PRIMARY);
 
-        assertThat(advice("All slots are served")).endsWith("start " + primary.address());
+        assertThat(advice("All slots are served")).contains("start " + primary.address() + "; ");
         primary.start();
         cluster.awaitOk();
     }

@@ -97,11 +97,27 @@ class CheckVerbTest extends EmbeddedStories {
         assertThat(facts.get("problems").get(0).get("nodes").get(0).asText()).isEqualTo(down);
         assertThat(Run.expecting(3, "check", any).out()).contains("2 primaries, 0 replicas, 1 node down, ");
         for (String verb : List.of("status", "check")) {
-            assertThat(Run.expecting(3, verb, any).out()).matches("No client is served( for 5,462 slots)?; start " + down + "\n(?s).*");
+            assertThat(Run.expecting(3, verb, any).out()).matches("No client is served( for 5,462 slots)?; start " + down + "; if it is lost for good, run (?s).*");
         }
-        assertThat(Run.expecting(3, "fix", any, "--yes").err()).contains(down + "; start them; if all nodes of a shard are lost for good, --fix-with");
+        assertThat(Run.expecting(3, "fix", any, "--yes").err()).contains("Start " + down + "; if it is lost for good, run granary fix ");
         assertThat(Run.expecting(3, "info", any).err()).contains(down + " does not answer");
         assertThat(Run.expecting(1, "call", any, "PING").out()).contains("PONG").contains(down + ": ");
+    }
+
+    @Simulated
+    void aPausedPrimaryIsNotDownAndKeepsItsSlots() throws IOException {
+        String paused = cluster.node(2).address();
+        tell(2, "CLIENT", "PAUSE", 60_000, "ALL");
+        long begunMs = System.currentTimeMillis();
+
+        JsonNode facts = Run.expecting(3, "check", any, "--json").json();
+
+        assertThat(System.currentTimeMillis() - begunMs).as("no question waits for the pause").isLessThan(2000);
+        assertThat(facts.get("service").asText()).startsWith("No client is served for 5,462 slots: " + paused + " delays all commands");
+        assertThat(Run.texts(facts.get("problems"), "code")).containsExactly("paused");
+        assertThat(Run.texts(facts.get("nodes"), "state")).containsExactlyInAnyOrder("ok", "ok", "busy");
+        assertThat(Run.expecting(3, "fix", any, "--fix-with-unreachable-primaries", "--yes").err()).contains("CLIENT PAUSE");
+        assertThat(cluster.node(0).view().owner(16_383).id()).isEqualTo(cluster.node(2).id());
     }
 
     @Simulated
@@ -111,7 +127,7 @@ class CheckVerbTest extends EmbeddedStories {
 
         JsonNode problems = Run.expecting(3, "check", any, "--json").json().get("problems");
         assertThat(Run.texts(problems, "kind")).containsOnly("slot-open").hasSize(2);
-        assertThat(Run.fields(problems.get(0))).containsExactly("kind", "text", "next", "nodes", "slots");
+        assertThat(Run.fields(problems.get(0))).containsExactly("kind", "text", "next", "nodes", "slots", "code", "effect", "since");
 
         JsonNode plan = Run.expecting(3, "fix", any, "--dry-run", "--json").json();
         assertThat(Run.fields(plan)).containsExactly("ok", "dryRun", "steps", "failures", "problems");
@@ -145,7 +161,7 @@ class CheckVerbTest extends EmbeddedStories {
         tell(0, "MIGRATE", "127.0.0.1", cluster.node(1).port(), "{06S}0", 0, 5000);
         tell(1, "CONFIG", "SET", "maxmemory", "1");
 
-        assertThat(Run.expecting(0, "fix", any, "--yes").out()).contains("the move is taken back").contains("The cluster is ok");
+        assertThat(Run.expecting(0, "fix", any, "--yes").out()).contains("the move is taken back").contains("The slots are ok");
 
         for (int key = 0; key < 3; key++) {
             assertThat(tell(0, "GET", "{06S}" + key)).isEqualTo("value");

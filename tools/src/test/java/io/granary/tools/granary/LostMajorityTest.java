@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 class LostMajorityTest extends EmbeddedStories {
 
     @Simulated
-    void fixNamesTheCommandThatPromotesAReplica() {
+    void fixPromotesAReplicaAndNamesTheLoss() {
         cluster = EmbeddedCluster.startWithReplicas(2, 1, "--repl-diskless-sync-delay", "0");
         String any = cluster.node(0).address();
         String down = cluster.node(1).address();
@@ -21,10 +21,12 @@ class LostMajorityTest extends EmbeddedStories {
 
         String advice = Run.expecting(3, "fix", any, "--yes").err();
 
-        String promotion = "; if " + down + " or its data is lost for good, run granary failover " + any + " " + replica + " --takeover";
-        assertThat(advice).contains(promotion + "; ");
+        String promotion = down + "; if it is lost for good, run granary fix " + any + " --fix-with-unreachable-primaries";
+        assertThat(advice).contains(promotion);
         assertThat(Run.expecting(3, "status", any).firstLine()).endsWith(promotion);
         assertThat(Run.expecting(1, "failover", any, down, "--force", "--timeout", "2").err()).contains("--takeover needs no votes");
-        assertThat(Run.following(promotion).out()).contains("in place of " + down);
+        assertThat(Run.following(ExitCode.UNHEALTHY, promotion + " --yes").out())
+                .contains("its replica " + replica + " takes over with 0 keys; writes that this replica lacks are lost");
+        assertThat(Run.expecting(3, "status", any).firstLine()).startsWith("All slots are served; 1 node is down");
     }
 }

@@ -174,7 +174,7 @@ class MembershipVerbsTest {
             tell(cluster.node(1), "SET", "c", "x".repeat(10_000));
             tell(cluster.node(2), "SET", "a", "x".repeat(10_000));
 
-            assertThat(Run.expecting(1, "del-node", any, empty).err()).contains("does not fit into its maxmemory", "nothing was changed");
+            assertThat(Run.expecting(1, "del-node", any, empty).err()).contains("do not fit into", "nothing was changed");
         }
     }
 

@@ -26,7 +26,7 @@ class OperationRatesTest {
     void ourOwnQuestionsDoNotCount() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--requirepass", ACCESS.password())) {
             Address seed = new Address("localhost", cluster.node(0).port());
-            OperationRates rates = new OperationRates(NodeReport.commands(ACCESS));
+            OperationRates rates = new OperationRates(ACCESS);
             Survey.spreadingFrom(List.of(seed), ACCESS).reports().forEach(node -> rates.since(node, 0));
             try (Connection client = Connection.open(seed, ACCESS)) {
                 for (int i = 1; i < COMMANDS; i++) {   // the first was AUTH

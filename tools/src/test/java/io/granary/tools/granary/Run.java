@@ -37,8 +37,12 @@ public record Run(int code, String out, String err) {
 
     /** Runs the last command that an advice names, which must succeed. Its arguments have no blanks. */
     static Run following(String advice) {
+        return following(0, advice);
+    }
+
+    static Run following(int code, String advice) {
         assertThat(advice).contains(PROGRAM);
-        return expecting(0, advice.substring(advice.lastIndexOf(PROGRAM) + PROGRAM.length()).split(" "));
+        return expecting(code, advice.substring(advice.lastIndexOf(PROGRAM) + PROGRAM.length()).split(" "));
     }
 
     String firstLine() {

@@ -10,7 +10,7 @@ const MANY = 40;
 const IDLE = 200;
 const STATES = {
   'ok': 'ok', 'down': 'down', 'cluster-down': 'cluster down', 'loading': 'loading', 'no-link': 'no link', 'syncing': 'syncing',
-  'suspected': 'not reached by others', 'refuses': 'refuses this tool',
+  'suspected': 'not reached by others', 'refuses': 'refuses this tool', 'no-service': 'serves no client', 'no-writes': 'refuses writes',
 };
 
 const parts = new Map();

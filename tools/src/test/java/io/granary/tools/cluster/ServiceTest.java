@@ -2,15 +2,19 @@ package io.granary.tools.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.gossip.Service.Level;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.ProblemCode;
+import io.granary.slots.SlotSet;
 import io.granary.tools.client.Caller;
 import io.granary.tools.cluster.Finding.Kind;
+import io.granary.tools.cluster.Service.Level;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What the first line says although all slots are served: the cause, and a command that can be typed as it is. */
-class OperatorTasksTest {
+/** What the first line says: what clients get, the cause, and a command that can be typed as it is. */
+class ServiceTest {
 
     private static final long NOW = 1_800_000_000;
 
@@ -41,24 +45,120 @@ class OperatorTasksTest {
         assertThat(survey.service().level()).isEqualTo(task.isEmpty() ? Level.COMPLETE : Level.DEGRADED);
     }
 
+    private static void assertRefusal(Survey survey, String text) {
+        assertThat(survey.service()).isEqualTo(new Service(Level.INTERRUPTED, "Writes are refused" + text));
+    }
+
+    private static List<Finding> findings(Survey survey) {
+        return Checkup.all(survey, 0);
+    }
+
+    /** The survey in which one node answers PROBLEMS. */
+    private static Survey reporting(Survey survey, int index, NodeProblem... problems) {
+        List<NodeReport> nodes = new ArrayList<>(survey.reports());
+        NodeReport node = nodes.get(index);
+        nodes.set(index, new NodeReport(node.address(), null, false, node.self(), node.known(), node.cluster(), node.info(), 0, List.of(problems)));
+        return new Survey(nodes);
+    }
+
+    private static Survey without(Survey survey, int... indexes) {
+        List<NodeReport> nodes = new ArrayList<>(survey.reports());
+        for (int index : indexes) {
+            NodeReport node = nodes.get(index);
+            nodes.set(index, NodeReport.silent(node.self(), new Reports().down(index + 1, node.address().host()).asAdded().reports().getFirst()));
+        }
+        return new Survey(nodes);
+    }
+
+    private static Survey twoShards() {
+        return new Reports().primary(1, "a", 1, "0-8191").primary(2, "b", 2, "8192-16383").replica(3, "b", 1).replica(4, "a", 2).survey();
+    }
+
+    private static NodeProblem noQuorum() {
+        return NodeProblem.guess(ProblemCode.NO_QUORUM, Effect.NO_WRITES, twoShards().reports().getFirst().slots(), "waits for b:7003").with("b:7003");
+    }
+
+    // ---- nodes that tell their problems ----
+
+    @Test
+    void aCodeOfALaterReleaseIsShownWithTheWordsOfTheNode() {
+        Survey survey = reporting(twoShards(), 1,
+                new NodeProblem("new-code", Effect.AT_RISK, 5, SlotSet.EMPTY, List.of(), "has a new problem", "Do something new", Map.of()));
+
+        assertFirstLine(survey, "b:7002 has a new problem. Do something new");
+        assertThat(findings(survey)).singleElement().returns("new-code", Finding::code).returns(Kind.NODE_PROBLEM, Finding::kind)
+                .returns(Effect.AT_RISK, Finding::effect).returns(5L, Finding::sinceMs);
+    }
+
+    @Test
+    void nothingIsGuessedAboutANodeThatTellsItsProblems() {
+        assertFirstLine(reporting(twoPrimaries("", "aof_last_write_status:err"), 1), "");
+    }
+
+    @Test
+    void nodesThatSayTheSameShareAFinding() {
+        NodeProblem login = NodeProblem.guess(ProblemCode.CERTIFICATE_REFUSED, Effect.AT_RISK, SlotSet.EMPTY, "has a bad certificate");
+        assertThat(findings(reporting(reporting(twoShards(), 0, login), 3, login))).singleElement()
+                .returns("a:7001 has a bad certificate (the same on a:7004)", Finding::text).returns(List.of("a:7001", "a:7004"), Finding::nodes);
+    }
+
+    @Test
+    void aMissingReplicaIsStartedOrRemoved() {
+        assertRefusal(without(reporting(twoShards(), 0, noQuorum()), 2),
+                " for 8,192 slots: a:7001 waits for b:7003. Start b:7003; if it is lost for good, run granary del-node a:7001 b:7003");
+    }
+
+    @Test
+    void aRunningReplicaExplainsWhyItDoesNotConfirm() {
+        NodeProblem full = NodeProblem.guess(ProblemCode.AOF_FAILED, Effect.AT_RISK, SlotSet.EMPTY, "cannot write");
+        assertRefusal(reporting(reporting(twoShards(), 0, noQuorum()), 2, full),
+                " for 8,192 slots: a:7001 waits for b:7003. b:7003 cannot write. Make room on its disk; then it continues by itself");
+    }
+
+    @Test
+    void aLostShardIsStartedOrGivenUp() {
+        assertThat(without(twoShards(), 1, 3).service()).isEqualTo(new Service(Level.INTERRUPTED, "No client is served for 8,192 slots; "
+                + "start b:7002 and a:7004; if they are lost for good, run granary fix a:7001 --fix-with-unreachable-primaries"));
+    }
+
+    @Test
+    void slotsWithoutAnOwnerGetOne() {
+        assertThat(new Reports().primary(1, "a", 1, "0-16000").survey().service().text())
+                .isEqualTo("No client is served for 383 slots; 383 slots have no owner: run granary fix a:7001");
+    }
+
+    @Test
+    void aNodeThatIsBusyIsNotDown() {
+        Survey survey = twoPrimaries();
+        NodeReport busy = new NodeReport(survey.reports().getLast().address(), "BUSY Redis is busy running a script.", false,
+                survey.reports().getLast().self(), List.of(), InfoText.parse(""), InfoText.parse(""), -1);
+        Survey both = new Survey(List.of(survey.reports().getFirst(), busy));
+
+        assertThat(busy.state()).isEqualTo("busy");
+        assertThat(both.service().text()).startsWith("No client is served for 8,192 slots: b:7002 runs, but").contains("SCRIPT KILL");
+        assertThat(findings(both)).extracting(Finding::code).containsExactly("script-busy");
+    }
+
+    // ---- Redis, Valkey and earlier releases ----
+
     @Test
     void keysOfAFullNodeMoveToOneWithRoom() {
-        assertFirstLine(twoPrimaries(memory(10, "noeviction"), memory(100_000_001, "noeviction")),
-                "b:7002 refuses writes, because its memory is full (95.37M). Run granary rebalance a:7001 --by memory; if this does not help, "
+        assertRefusal(twoPrimaries(memory(10, "noeviction"), memory(100_000_001, "noeviction")),
+                " for 8,192 slots: b:7002 refuses writes, because its memory is full (95.37M). Run granary rebalance a:7001 --by memory; if this does not help, "
                         + "and the machine has free memory, run granary call a:7001 CONFIG SET maxmemory 144mb");
     }
 
     /** The node still accepts small values. */
     @Test
     void aNodeThatIsNearlyFullStillAcceptsWrites() {
-        assertThat(OperatorTasks.in(twoPrimaries("", memory(99_900_000, "noeviction")))).singleElement()
+        assertThat(findings(twoPrimaries("", memory(99_900_000, "noeviction")))).singleElement()
                 .extracting(Finding::text).isEqualTo("b:7002 will soon refuse writes, because its memory is nearly full (95.37M)");
     }
 
     @Test
     void theLimitRisesIfAllNodesAreFull() {
-        assertFirstLine(twoPrimaries(memory(100_000_001, "noeviction"), memory(100_000_001, "noeviction")),
-                "a:7001 refuses writes, because its memory is full (95.37M). If the machine has free memory, run "
+        assertRefusal(twoPrimaries(memory(100_000_001, "noeviction"), memory(100_000_001, "noeviction")),
+                ": a:7001 refuses writes, because its memory is full (95.37M) (the same on b:7002). If the machine has free memory, run "
                         + "granary call a:7001 CONFIG SET maxmemory 144mb");
     }
 
@@ -76,14 +176,14 @@ class OperatorTasksTest {
 
     @Test
     void theSameNewLimitIsNamedForAllFullNodes() {
-        assertThat(OperatorTasks.in(twoPrimaries(memory(100_000_001, "noeviction"), memory(300_000_000, "noeviction")))).hasSize(2)
-                .extracting(Finding::next).allMatch(next -> next.endsWith("CONFIG SET maxmemory 430mb"));
+        assertThat(findings(twoPrimaries(memory(100_000_001, "noeviction"), memory(300_000_000, "noeviction")))).singleElement()
+                .extracting(Finding::next).asString().endsWith("CONFIG SET maxmemory 430mb");
     }
 
     @Test
     void aNodeWithoutALimitGetsNone() {
-        assertFirstLine(primaryAndReplica(memory(100_000_001, "noeviction"), "master_link_status:up\nmaxmemory:0"),
-                "a:7001 refuses writes, because its memory is full (95.37M). If the machine has free memory, run "
+        assertRefusal(primaryAndReplica(memory(100_000_001, "noeviction"), "master_link_status:up\nmaxmemory:0"),
+                ": a:7001 refuses writes, because its memory is full (95.37M). If the machine has free memory, run "
                         + "granary call a:7001 CONFIG SET maxmemory 144mb --only-node a:7001");
     }
 
@@ -94,7 +194,7 @@ class OperatorTasksTest {
 
     @Test
     void aCacheWithoutKeysThatExpireRefusesWrites() {
-        assertThat(OperatorTasks.in(twoPrimaries("", memory(100_000_001, "volatile-lru") + "\ndb0:keys=9,expires=0,avg_ttl=0")))
+        assertThat(findings(twoPrimaries("", memory(100_000_001, "volatile-lru") + "\ndb0:keys=9,expires=0,avg_ttl=0")))
                 .extracting(Finding::kind).containsExactly(Kind.MEMORY_FULL);
     }
 
@@ -103,8 +203,8 @@ class OperatorTasksTest {
         assertFirstLine(twoPrimaries("rdb_last_bgsave_status:ok", "rdb_last_bgsave_status:err\nrdb_last_bgsave_error:No space left on device"),
                 "b:7002 may refuse writes, because it could not save its data (No space left on device). Make room on its disk, and run "
                         + "granary call a:7001 BGSAVE --only-node b:7002");
-        assertFirstLine(twoPrimaries("", "aof_last_write_status:err"),
-                "b:7002 refuses writes, because it cannot write its append-only file. Make room on its disk; then it continues by itself");
+        assertRefusal(twoPrimaries("", "aof_last_write_status:err"),
+                " for 8,192 slots: b:7002 refuses writes, because it cannot write its append-only file. Make room on its disk; then it continues by itself");
     }
 
     @Test
@@ -112,7 +212,7 @@ class OperatorTasksTest {
         String full = "master_link_status:up\naof_last_write_status:err";
         Survey survey = primaryAndReplica("", full);
         assertFirstLine(survey, "b:7002 cannot write its append-only file. Make room on its disk; then it continues by itself");
-        assertThat(OperatorTasks.in(telling(survey, full))).extracting(Finding::text).containsExactly(
+        assertThat(findings(telling(survey, full))).extracting(Finding::text).containsExactly(
                 "a:7001 refuses writes, because it cannot write its append-only file", "b:7002 cannot write its append-only file");
 
         assertThat(withNodeDown(survey)).endsWith("1 node is down: start c:7003");
@@ -128,20 +228,20 @@ class OperatorTasksTest {
     @Test
     void aReplicaThatIsTooSlowGetsALargerLimit() {
         String slow = "slow_slave0:ip=b,port=7002,waiting_bytes=300000000\nslow_slave1:ip=c,port=<unknown-replica-port>,waiting_bytes=5";
-        String task = "b:7002 copies all data again and again, because clients write faster than it receives. Run granary call a:7001 CONFIG SET "
+        String task = "a:7001 sends all data to b:7002 again and again, because clients write faster than it receives. Run granary call a:7001 CONFIG SET "
                 + "client-output-buffer-limit 'replica 573mb 573mb 60' repl-backlog-size 573mb";
         Survey between = primaryAndReplica(slow, "master_link_status:up");
         assertFirstLine(between, task);
-        assertThat(OperatorTasks.in(between)).extracting(Finding::kind).containsExactly(Kind.REPLICA_SLOW);
-        assertThat(OperatorTasks.in(primaryAndReplica(slow, "master_link_status:down"))).extracting(Finding::kind).containsExactly(Kind.REPLICA_LINK);
+        assertThat(findings(between)).extracting(Finding::kind).containsExactly(Kind.REPLICA_SLOW);
+        assertThat(findings(primaryAndReplica(slow, "master_link_status:down"))).extracting(Finding::kind).containsOnly(Kind.REPLICA_LINK);
     }
 
     @Test
     void aReplicaWithoutALinkSaysWhy() {
-        assertFirstLine(primaryAndReplica("", "master_link_status:down\nmaster_link_down_reason:NOAUTH Authentication required."),
-                "b:7002 has no link to its primary: NOAUTH Authentication required.");
+        assertFirstLine(primaryAndReplica("", "master_link_status:down\nmaster_link_down_reason:NOAUTH Authentication required"),
+                "b:7002 has no link to its primary: NOAUTH Authentication required. " + ProblemCode.REPLICA_LINK.advice());
         assertFirstLine(primaryAndReplica("", "master_link_status:down\nmaster_sync_in_progress:1"),
-                "b:7002 has no link to its primary yet: it receives all data");
+                "b:7002 has no link to its primary yet: it receives all data. " + ProblemCode.REPLICA_LINK.advice());
     }
 
     @Test
@@ -151,10 +251,10 @@ class OperatorTasksTest {
                 + "tls_ca_cert_serial:2E\ntls_ca_cert_expires_in_seconds:-1";
         Survey survey = primaryAndReplica(both, both.replace(":1F", ":none"));
 
-        assertFirstLine(survey, "the CA certificate of 2 nodes has expired. Replace its files, and run "
+        assertFirstLine(survey, "a:7001 has a CA certificate that has expired (the same on b:7002). Replace its files, and run "
                 + "granary call a:7001 CONFIG SET tls-auto-reload-interval 60");
-        assertThat(OperatorTasks.in(survey)).noneMatch(Finding::isProblem).extracting(Finding::text).containsExactly(
-                "the CA certificate of 2 nodes has expired", "the server certificate of a:7001 expires in 3 days");
+        assertThat(findings(survey)).noneMatch(Finding::isProblem).extracting(Finding::text).containsExactly(
+                "a:7001 has a CA certificate that has expired (the same on b:7002)", "a:7001 has a server certificate that expires in 3 days");
     }
 
     @Test
@@ -182,8 +282,8 @@ class OperatorTasksTest {
         assertFirstLine(survey, "b:7002 refuses this tool: NOPERM User default has no permissions. Log in as another user (--user NAME --askpass)");
         assertThat(survey.servedSlots()).isEqualTo(16_384);
         assertThat(Checkup.of(survey, 0)).extracting(Finding::kind).containsExactly(Kind.NODE_DOWN);
-        assertFirstLine(refusing(twoPrimaries(), 1, "WRONGPASS invalid", Caller.PLAIN),
-                "b:7002 refuses this tool: WRONGPASS invalid. Log in with the present password (--askpass)");
+        assertThat(refusing(twoPrimaries(), 1, "WRONGPASS invalid", Caller.PLAIN).service().text())
+                .endsWith("run granary call b:7002 CONFIG SET requirepass PASSWORD masterauth PASSWORD --only-node b:7002 --askpass");
     }
 
     @Test

@@ -1,0 +1,202 @@
+package io.granary.tools.cluster;
+
+import static io.granary.node.problem.ProblemCode.AOF_FAILED;
+import static io.granary.node.problem.ProblemCode.CERTIFICATE_REFUSED;
+import static io.granary.node.problem.ProblemCode.DISK_STALLED;
+import static io.granary.node.problem.ProblemCode.LOADING;
+import static io.granary.node.problem.ProblemCode.NODES_FILE_FAILED;
+import static io.granary.node.problem.ProblemCode.NODE_LOGIN;
+import static io.granary.node.problem.ProblemCode.NODE_UNREACHABLE;
+
+import io.granary.node.problem.ProblemCode;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * What an operator should do, with commands that can be typed as they are. A node knows only the usual remedy of its problem. The survey
+ * also shows whether the nodes that it misses are down, or have a problem of their own.
+ */
+final class Advice {
+
+    /** The problems from which others follow, also on other nodes. */
+    static final Set<ProblemCode> ROOTS = Set.of(CERTIFICATE_REFUSED, NODE_LOGIN, NODES_FILE_FAILED, AOF_FAILED, DISK_STALLED, LOADING, NODE_UNREACHABLE);
+
+    private static final Set<ProblemCode> AGAINST_VOTES = Set.of(CERTIFICATE_REFUSED, NODES_FILE_FAILED, NODE_UNREACHABLE);
+
+    /** A rebalance helps if it leaves each primary below this share of its limit. */
+    private static final double ROOMY = 0.8;
+    private static final double MORE = 1.5;
+    private static final long MB = 1024 * 1024;
+    /** Flushed keys that take less memory are not worth a command. */
+    private static final long FLUSHED_BYTES_MIN = 10 * MB;
+
+    private final Survey survey;
+
+    Advice(Survey survey) {
+        this.survey = survey;
+    }
+
+    /** The next step for a problem of a node, as a sentence without its full stop. */
+    String about(NodeReport node, NodeProblem problem) {
+        List<NodeReport> involved = survey.involved(problem);
+        return switch (problem.known()) {
+            case NO_MAJORITY, SHARD_FAILED, UNCONFIRMED_SLOTS, NO_LEASE, NO_ELECTION ->
+                    starting(survey.owners()).or(this::againstVotes).orElse(problem.advice());
+            case AWAITS_REPLICA, HAND_OVER_OPEN, ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART -> causedBy(node, involved).orElse(problem.advice());
+            case REPLICA_LINK -> causedBy(node, survey.find(node.self().primaryId()).stream().toList()).orElse(problem.advice());
+            case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).orElse(problem.advice());
+            case TOO_FEW_REPLICAS -> moreReplicas(node, problem);
+            case STANDALONE_UNSERVED -> closeSlots();
+            case NODE_UNREACHABLE -> "Repair the network between " + node.address() + " and "
+                    + Phrases.addresses(involved.stream().filter(NodeReport::runs).toList());
+            case SLOTS_UNOWNED -> "Run " + survey.command("fix", "");
+            case NODE_LOGIN -> problem.advice() + ": run " + survey.command("call", "CONFIG SET masterauth PASSWORD");
+            case PAUSED -> "Wait for the end of the pause, or run " + only(node, "CLIENT UNPAUSE");
+            case MEMORY_FULL -> room(node);
+            case SAVE_FAILED -> "Make room on its disk, and run " + only(node, "BGSAVE");
+            case REWRITE_FAILED -> "Make room on its disk, and run " + only(node, "BGREWRITEAOF");
+            case REPLICA_SLOW -> largerBuffers(node, problem.number("waiting-bytes", 0));
+            case REPLICA_SMALL -> involved.stream().findFirst()
+                    .map(replica -> "If its machine has free memory, run " + only(replica, "CONFIG SET maxmemory " + node.maxMemory()))
+                    .orElse(problem.advice());
+            case CERTIFICATE_EXPIRES -> "Replace its files, and run " + survey.command("call", "CONFIG SET tls-auto-reload-interval 60");
+            case FOLLOWING_STALLED ->
+                    "It continues by itself when the cause has ended. To give up the move, run " + survey.command("following", "--stop");
+            case null, default -> problem.advice();
+        };
+    }
+
+    private String only(NodeReport node, String command) {
+        return survey.command("call", command + " --only-node " + node.address());
+    }
+
+    // ---- problems that follow from others ----
+
+    /** The node needs some others: they are down, or one of them all has a problem that explains why. */
+    private Optional<String> causedBy(NodeReport node, List<NodeReport> needed) {
+        List<NodeReport> all = Stream.concat(needed.stream(), Stream.of(node)).toList();
+        return starting(needed).or(() -> root(all, ROOTS));
+    }
+
+    private Optional<String> starting(List<NodeReport> needed) {
+        List<NodeReport> down = needed.stream().filter(node -> !node.runs()).toList();
+        return down.isEmpty() ? Optional.empty() : Optional.of(Phrases.capitalized(start(down)));
+    }
+
+    /** Why the running nodes cannot elect or confirm a primary, with the next step. */
+    Optional<String> againstVotes() {
+        return root(survey.reports(), AGAINST_VOTES);
+    }
+
+    /** A refused certificate or login explains a link that fails, so the network comes last. */
+    private Optional<String> root(List<NodeReport> nodes, Set<ProblemCode> codes) {
+        record Root(NodeReport node, NodeProblem problem) {}
+        return nodes.stream().flatMap(node -> node.problems().stream().map(problem -> new Root(node, problem)))
+                .filter(root -> root.problem.isOneOf(codes))
+                .filter(root -> !root.problem.is(NODE_UNREACHABLE)
+                        || survey.involved(root.problem).stream().anyMatch(other -> other.runs() && nodes.contains(other)))
+                .min(Comparator.comparing(root -> root.problem.is(NODE_UNREACHABLE)))
+                .map(root -> root.node.address() + " " + survey.withAddresses(root.problem.cause()) + ". " + about(root.node, root.problem));
+    }
+
+    // ---- nodes that are down ----
+
+    /**
+     * A clause that tells to start these nodes, and what to do if that is impossible. If one of them owns slots, it names all nodes that are
+     * down: a replica that has just started does not take over, a primary that has just started waits for its replicas, and a former primary
+     * may have the only copy of the data.
+     */
+    String start(List<NodeReport> needed) {
+        boolean owners = needed.stream().anyMatch(node -> !node.slots().isEmpty());
+        List<NodeReport> down = owners ? survey.down().stream().sorted(Comparator.comparing(node -> node.slots().isEmpty())).toList() : needed;
+        String command = survey.caller().start();
+        String start = "start " + Phrases.addresses(down) + (command.isEmpty() ? "" : " with " + command);
+        NodeReport first = down.getFirst();
+        if (survey.answering().isEmpty() || !first.hasEntry()) {
+            return start;
+        }
+        if (!survey.isCluster()) {
+            return start + survey.successor(first).map(replica -> "; if " + first.address() + " or its data is lost for good, run "
+                    + only(replica, "REPLICAOF NO ONE")).orElse("");
+        }
+        String lost = down.size() == 1 ? "it is" : owners ? "they are" : first.address() + " is";
+        return start + "; if " + lost + " lost for good, run "
+                + (owners ? survey.command("fix", "--fix-with-unreachable-primaries") : survey.command("del-node", first.address().toString()));
+    }
+
+    private String moreReplicas(NodeReport primary, NodeProblem problem) {
+        List<NodeReport> replicas = survey.reports().stream().filter(node -> node.hasEntry() && node.self().primaryId().equals(primary.id())).toList();
+        return causedBy(primary, replicas).orElseGet(() -> {
+            List<NodeReport> syncing = replicas.stream().filter(replica -> !replica.inStep()).toList();
+            if (!syncing.isEmpty()) {
+                return "Wait for the sync of " + Phrases.addresses(syncing);
+            }
+            return !survey.isCluster() ? problem.advice()
+                    : "Start an empty node" + (primary.zone().isEmpty() ? "" : " outside the zone " + primary.zone()) + ", and run "
+                            + survey.caller().program() + " add-node NEW-HOST:PORT " + primary.address() + " --primary-id " + primary.address()
+                            + survey.caller().options();
+        });
+    }
+
+    /** For nodes that run, but do not tell their state to the user of this tool. */
+    String entrance(NodeReport node) {
+        String problem = String.valueOf(node.problem());
+        String rescue = survey.caller().rescue();
+        if (problem.startsWith("NOPERM")) {
+            return "Log in as another user (--user NAME --askpass)" + (rescue.isEmpty() ? "" : ", or give this one all rights: " + rescue);
+        }
+        if (!survey.answering().isEmpty()) {
+            return "Give it the password of the other nodes: log in with its own, and run " + survey.caller().program() + " call " + node.address()
+                    + " CONFIG SET requirepass PASSWORD masterauth PASSWORD --only-node " + node.address()
+                    + survey.caller().options().replace(" --askpass", "") + " --askpass";
+        }
+        return problem.startsWith("WRONGPASS") ? "Log in with the present password (--askpass)" : "";
+    }
+
+    // ---- memory ----
+
+    private String room(NodeReport full) {
+        List<NodeReport> owners = survey.owners().stream().filter(NodeReport::reachable).toList();
+        double even = owners.stream().mapToLong(NodeReport::limitedBytes).average().orElse(0);
+        if (owners.size() > 1 && owners.stream().allMatch(owner -> owner.maxMemory() == 0 || even < ROOMY * (double) owner.maxMemory())) {
+            return "Run " + survey.command("rebalance", "--by memory") + "; if this does not help, and the machine has free memory, run "
+                    + raisedLimit(full);
+        }
+        return "If the machine has free memory, run " + raisedLimit(full);
+    }
+
+    private String raisedLimit(NodeReport full) {
+        // a node without a limit must not get one
+        boolean limited = survey.answering().stream().allMatch(node -> node.maxMemory() > 0);
+        long most = (limited ? survey.answering() : List.of(full)).stream()
+                .mapToLong(node -> Math.max(node.maxMemory(), node.limitedBytes())).max().orElse(0);
+        String command = "CONFIG SET maxmemory " + mb(most * MORE);
+        return limited ? survey.command("call", command) : only(full, command);
+    }
+
+    private String largerBuffers(NodeReport primary, long waitingBytes) {
+        double bytes = 2.0 * waitingBytes;
+        return "Run " + survey.command("call", "CONFIG SET client-output-buffer-limit 'replica " + mb(bytes) + " " + mb(bytes)
+                + " 60' repl-backlog-size " + mb(Math.max(bytes, (double) primary.info().number("repl_backlog_size"))));
+    }
+
+    private static String mb(double bytes) {
+        return String.format(Locale.ROOT, "%.0fmb", Math.ceil(bytes / MB));
+    }
+
+    // ---- slots and keys ----
+
+    String closeSlots() {
+        return "Unless a move is running, run " + survey.command("fix", "");
+    }
+
+    String undo() {
+        long bytes = survey.answering().stream().mapToLong(node -> node.info().number("mem_flushed_keys")).sum();
+        return "If this was a mistake, run " + survey.command("undo", "")
+                + (bytes < FLUSHED_BYTES_MIN ? "" : ". If not, " + survey.command("call", "MEMORY PURGE") + " frees " + mb((double) bytes));
+    }
+}

@@ -1,0 +1,51 @@
+package io.granary.tools.cluster;
+
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.ProblemCode;
+import io.granary.slots.SlotSet;
+import io.granary.slots.keyspace.StandaloneDatabases;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * What clients get from the owners of the slots. Only the owner's word counts, because the other nodes send clients there. A node that refuses
+ * the user of this tool may serve other users.
+ *
+ * @param unserved the slots that can be neither read nor written
+ * @param readOnly the slots that can only be read
+ */
+record Availability(Survey survey, SlotSet unserved, SlotSet readOnly) {
+
+    static Availability of(Survey survey) {
+        SlotSet readable = SlotSet.EMPTY;
+        SlotSet writable = SlotSet.EMPTY;
+        for (NodeReport node : survey.reports()) {
+            SlotSet served = node.runs() ? node.slots().minus(hit(node, Effect.NO_SERVICE)) : SlotSet.EMPTY;
+            readable = readable.plus(served);
+            writable = writable.plus(served.minus(hit(node, Effect.NO_WRITES)));
+        }
+        return new Availability(survey, SlotSet.ALL.minus(readable), readable.minus(writable));
+    }
+
+    private static SlotSet hit(NodeReport node, Effect effect) {
+        return node.problems().stream().filter(problem -> problem.effect() == effect).map(NodeProblem::slots).reduce(SlotSet.EMPTY, SlotSet::plus);
+    }
+
+    /** The slots of the standalone servers that the node has a port for. */
+    SlotSet standaloneSlots(NodeReport node) {
+        List<StandaloneReport> servers = survey.isCluster() ? StandaloneReport.of(node.info()) : List.of();
+        return SlotSet.of(IntStream.range(0, servers.size()).filter(server -> servers.get(server).port() > 0).map(StandaloneDatabases::slotOfServer));
+    }
+
+    /** Whether a problem stops the clients of a node's standalone port, although the slot of the server is served. */
+    boolean closesPort(NodeReport node, NodeProblem problem) {
+        if (problem.is(ProblemCode.STANDALONE_UNSERVED)) {
+            return true;
+        }
+        SlotSet elsewhere = standaloneSlots(node).minus(node.slots()).minus(unserved);
+        return !elsewhere.isEmpty() && (problem.is(ProblemCode.NODE_LOGIN) || problem.is(ProblemCode.CERTIFICATE_REFUSED) && !problem.nodes().isEmpty()
+                || problem.isOneOf(NodeFindings.OF_CLUSTER_STATE) && !node.ok()
+                || problem.is(ProblemCode.NODE_UNREACHABLE)
+                        && survey.involved(problem).stream().anyMatch(owner -> owner.runs() && owner.slots().intersects(elsewhere)));
+    }
+}
