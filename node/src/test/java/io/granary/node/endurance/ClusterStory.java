@@ -18,6 +18,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -52,6 +53,9 @@ final class ClusterStory {
         this.conditions = conditions;
         this.features = features;
         restMsMax = conditions.restMs() * features.stream().mapToInt(feature -> feature.workers().size()).sum();
+        if (Simulation.isRunning()) {
+            GossipWatch.begin(this::note);
+        }
         cluster = new TrialCluster(conditions, features.stream().flatMap(feature -> feature.directives().stream()).toList());
         director = new Director(cluster);
     }
@@ -89,6 +93,7 @@ final class ClusterStory {
         if (problems.isEmpty() && Simulation.isRunning()) {
             // a node notices only at its next ping that a peer has lost its power, and so its half of their connection
             Pause.ms(Conditions.USUAL_TIMEOUT_MS);
+            FailoverOrders.awaitEnd();
             note(cluster.repair());
         }
         if (problems.isEmpty() && Simulation.isRunning()) {
@@ -108,6 +113,7 @@ final class ClusterStory {
         note(checks.loggedFault());
         if (Simulation.isRunning()) {
             note(new LoggedElections(conditions).findFault());
+            note(new LoggedHistories().findFault());
         }
     }
 
@@ -180,11 +186,15 @@ final class ClusterStory {
 
     /** Lets a feature begin or check while the cluster is whole. */
     private void ask(Feature feature, Question question) {
-        try (ClusterClient client = new ClusterClient(cluster.members(), cluster.usedSlots(), REPLY_MS_MAX, () -> false)) {
+        try (ClusterClient client = newClient(cluster.members(), () -> false)) {
             question.ask(feature, client);
         } catch (IOException | RuntimeException | AssertionError failure) {
             note(described(feature, failure));
         }
+    }
+
+    private ClusterClient newClient(List<Integer> ports, BooleanSupplier givesUp) {
+        return new ClusterClient(ports, cluster.usedSlots(), REPLY_MS_MAX, givesUp).in(conditions.database());
     }
 
     /** A failure, and the line of the feature where it appeared. */
@@ -206,7 +216,7 @@ final class ClusterStory {
         boolean worked = false;
         unserved.incrementAndGet();
         while (!over && problems.isEmpty()) {
-            try (ClusterClient client = new ClusterClient(cluster.ports(), cluster.usedSlots(), REPLY_MS_MAX, () -> over)) {
+            try (ClusterClient client = newClient(cluster.ports(), () -> over)) {
                 while (!over) {
                     worker.work(client);
                     unserved.addAndGet(worked ? 0 : -1);

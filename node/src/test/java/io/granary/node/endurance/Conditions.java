@@ -44,6 +44,7 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
     private static final List<Integer> RESTS_MS = List.of(3, 10, 10, 30, 30);
     /** The time of a play also grows with its virtual time, so a short timeout gives more elections for it. */
     private static final List<Integer> TIMEOUTS_MS = List.of(1000, 1000, USUAL_TIMEOUT_MS);
+    private static final String DATABASES = "--cluster-databases";
     private static final int PLAYS_PER_PLAIN = 3;
     private static final int PLAYS_PER_OPENING = 4;
 
@@ -63,6 +64,9 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
         if (course == Course.WITHOUT_QUORUM && random.nextBoolean()) {
             directives.addAll(List.of("--appendfsync", "always"));
         }
+        if (!plain && features.stream().allMatch(Feature::worksInAnyDatabase) && random.nextBoolean()) {
+            directives.addAll(List.of(DATABASES, "2"));
+        }
         int shards = any(SHARDS, random);
         int fewest = course.reliesOnMemory() || features.stream().anyMatch(Feature::needsReplicas) ? 1 : 0;
         int replicasEach = Math.clamp(any(REPLICAS, random), fewest, NODES_MAX / shards - 1);
@@ -70,6 +74,11 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
         int nodeTimeoutMs = plain ? DEFAULT_TIMEOUT_MS : course.isPlanned() ? CALM_TIMEOUT_MS : any(TIMEOUTS_MS, random);
         return new Conditions(course, shards, replicasEach, nodeTimeoutMs, directives, any(RESTS_MS, random),
                 opens ? steps.getFirst() : null);
+    }
+
+    /** The database that the clients use. */
+    int database() {
+        return directives.contains(DATABASES) ? 1 : 0;
     }
 
     private static List<String> choose(List<List<String>> rows, RandomGenerator random) {

@@ -10,6 +10,7 @@ import static io.granary.node.endurance.Step.Kind.KILL;
 import static io.granary.node.endurance.Step.Kind.LAG;
 import static io.granary.node.endurance.Step.Kind.LEAVE;
 import static io.granary.node.endurance.Step.Kind.LONG_SILENCE;
+import static io.granary.node.endurance.Step.Kind.LOSSY_LINK;
 import static io.granary.node.endurance.Step.Kind.LOST_DATA;
 import static io.granary.node.endurance.Step.Kind.LOST_DISK;
 import static io.granary.node.endurance.Step.Kind.MOVE_SLOTS;
@@ -83,7 +84,7 @@ public enum Course {
     Set<Step.Kind> simulatedSteps() {
         Set<Step.Kind> all = steps();
         if (!isPlanned()) {
-            all.addAll(EnumSet.of(RESET, SLOW_LINK, SLOW_THREADS, NO_NEW_CONNECTIONS, SPLIT, LAG, FORCED_FAILOVER));
+            all.addAll(EnumSet.of(RESET, SLOW_LINK, LOSSY_LINK, SLOW_THREADS, NO_NEW_CONNECTIONS, SPLIT, LAG, FORCED_FAILOVER));
         }
         if (steps.contains(POWER_LOSS) && !hasDefaults()) {
             all.add(BLACKOUT);

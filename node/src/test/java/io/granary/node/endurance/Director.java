@@ -15,6 +15,7 @@ final class Director {
     private static final int SLOW_SYNC_MS = 20;
     private static final int DOWN_MS_MAX = 300;
     private static final int SLOW_LINK_MS_MAX = 300;
+    private static final double LOST_SHARE = 0.1;
     private static final int FAULTS_PER_LONG_FAULT = 8;
 
     private final TrialCluster cluster;
@@ -104,6 +105,7 @@ final class Director {
             case BLACKOUT -> cluster.forAllMembers(each -> restart(each, true));
             case RESET -> simulated().reset(port);
             case SLOW_LINK -> simulated().slowFor(port, faultMs(nodeTimeoutMs / 2), random(SLOW_LINK_MS_MAX));
+            case LOSSY_LINK -> simulated().losePacketsFor(port, random(2 * nodeTimeoutMs), LOST_SHARE);
             case SLOW_THREADS -> simulated().slowThreadsFor(port, random(nodeTimeoutMs));
             case NO_NEW_CONNECTIONS -> simulated().dropHandshakesFor(port, random(2 * nodeTimeoutMs));
             case TURN_OFF -> ask(port, "CONFIG", "SET", "appendonly", "no");
@@ -132,7 +134,7 @@ final class Director {
 
     /**
      * A replica hears nothing from its primary for a while. Then the primary fails, with writes that this replica lacks. Another replica,
-     * which has them, may be cut off.
+     * which has them, may be cut off: from all nodes, or from all but this replica, so that it can answer but not be elected.
      */
     private void lag(int replica, Silence silence) {
         List<Integer> shard = cluster.shards().ofNode(replica);
@@ -143,11 +145,13 @@ final class Director {
         silences.cut(List.of(primary), List.of(replica), () -> {
             Pause.ms(random(nodeTimeoutMs / 2));
             List<Integer> siblings = shard.stream().filter(other -> other != primary && other != replica).toList();
-            if (siblings.isEmpty() || ThreadLocalRandom.current().nextBoolean()) {
-                fail(primary, silence);
-            } else {
-                silences.during(siblings.getFirst(), Silence.PARTITION, () -> fail(primary, silence));
-            }
+            List<Integer> others = cluster.ports().stream().filter(other -> !siblings.contains(other)).toList();
+            List<Integer> unreachable = switch (random(3)) {
+                case 0 -> List.of();
+                case 1 -> others;
+                default -> others.stream().filter(other -> other != replica).toList();
+            };
+            silences.separate(siblings, unreachable, () -> fail(primary, silence));
         });
     }
 

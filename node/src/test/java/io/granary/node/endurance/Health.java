@@ -11,6 +11,8 @@ import java.util.stream.LongStream;
 /** What the members of a cluster tell an operator about their state. */
 record Health(List<Integer> ports) {
 
+    private static final Pattern ONLINE = Pattern.compile("port=(\\d+),state=online,offset=(\\d+)");
+
     /** Whether all nodes serve, know each other, suspect none, and are in sync with their primaries. */
     boolean isWhole() {
         return ports.stream().allMatch(port -> {
@@ -39,7 +41,7 @@ record Health(List<Integer> ports) {
         long unclaimedReplicas = 0;
         for (int port : ports) {
             String replication = ask(port, "INFO", "replication");
-            long online = Pattern.compile("state=online").matcher(replication).results().count();
+            long online = offsetsOfReplicas(replication).count();
             if (replication.contains("master_link_status:up")) {
                 unclaimedReplicas++;
             } else if (replication.contains("role:master")
@@ -59,15 +61,21 @@ record Health(List<Integer> ports) {
                 .allMatch(text -> text.contains("master_link_status:up") || numbers(text, "write_quorum_replicas:").anyMatch(n -> n > 0));
     }
 
-    private static boolean replicasReach(int port, long offset) {
+    private boolean replicasReach(int port, long offset) {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TrialCluster.WAIT_SECONDS);
-        for (int attempt = 0; numbers(ask(port, "INFO", "replication"), ",offset=").anyMatch(reached -> reached < offset); attempt++) {
+        for (int attempt = 0; offsetsOfReplicas(ask(port, "INFO", "replication")).anyMatch(reached -> reached < offset); attempt++) {
             if (System.nanoTime() - end > 0) {
                 return false;
             }
             Pause.afterAttempt(attempt);
         }
         return true;
+    }
+
+    /** Leaves out a node that is no member any more. If it has lost its power, its link stays for {@code repl-timeout}. */
+    private LongStream offsetsOfReplicas(String replication) {
+        return ONLINE.matcher(replication).results().filter(replica -> ports.contains(Integer.valueOf(replica.group(1))))
+                .mapToLong(replica -> Long.parseLong(replica.group(2)));
     }
 
     /** The numbers that follow a label in a text. */

@@ -15,14 +15,11 @@ final class LoggedElections {
 
     private static final Pattern VOTE = Pattern.compile("Failover auth granted to (\\p{XDigit}+).* for epoch (\\d+)");
     private static final Pattern WIN = Pattern.compile("configEpoch set to (\\d+) after successful failover");
-    private static final Pattern END = Pattern.compile("^(is killed|loses its power)");
 
     /** The votes that a winner needs; 0 if the number of primaries changes. */
     private final int majority;
     private final Map<Long, Host> winners = new HashMap<>();
     private final Map<Long, Set<Host>> voters = new HashMap<>();
-    /** The epoch of the last vote of each process. A process may end before it has stored and sent a vote. */
-    private final Map<Host, Long> lastVotes = new HashMap<>();
 
     LoggedElections(Conditions conditions) {
         majority = conditions.course().steps().contains(Step.Kind.LEAVE) ? 0 : conditions.shards() / 2 + 1;
@@ -42,13 +39,8 @@ final class LoggedElections {
     private String read(Line line) {
         Matcher vote = VOTE.matcher(line.text());
         Matcher win = WIN.matcher(line.text());
-        if (END.matcher(line.text()).find()) {
-            lastVotes.remove(line.host());
-        } else if (vote.find()) {
-            long epoch = Long.parseLong(vote.group(2));
-            voters.computeIfAbsent(epoch, _ -> new HashSet<>()).add(line.host());
-            Long last = lastVotes.put(line.host(), epoch);
-            return last != null && last >= epoch ? "a node votes although it has voted in epoch " + last : null;
+        if (vote.find()) {
+            voters.computeIfAbsent(Long.parseLong(vote.group(2)), _ -> new HashSet<>()).add(line.host());
         } else if (win.find()) {
             long epoch = Long.parseLong(win.group(1));
             if (winners.put(epoch, line.host()) != null) {

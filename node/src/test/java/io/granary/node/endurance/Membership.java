@@ -10,7 +10,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -21,8 +20,6 @@ record Membership(TrialCluster cluster, Turns turns, SlotMoves moves) {
 
     private static final String LOG = "log";
     private static final int DOWN_MS_MAX = 2000;
-    /** An order to fail over is void after five seconds on the clock of its node. */
-    private static final int FAILOVER_MS_MAX = 5300;
     private static final int EMPLOY_SECONDS_MAX = 2;
 
     void change(Step step, int port) {
@@ -54,9 +51,7 @@ record Membership(TrialCluster cluster, Turns turns, SlotMoves moves) {
 
     /** Failovers and moves go on after their steps have ended. */
     private void awaitEarlierOrders() {
-        Simulation.lines().reversed().stream().filter(line -> line.text().contains("Manual failover user request accepted")).findFirst()
-                .map(order -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - order.nanos()))
-                .ifPresent(ageMs -> Pause.ms(Math.max(0, FAILOVER_MS_MAX - ageMs)));
+        FailoverOrders.awaitEnd();
         if (!moves.awaitEnd()) {
             throw new IllegalStateException("a slot move does not end" + cluster.health().views());
         }

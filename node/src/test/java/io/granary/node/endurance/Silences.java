@@ -72,7 +72,8 @@ final class Silences {
         Simulation.note("the split ends");
     }
 
-    private void separate(List<Integer> some, List<Integer> others, Runnable meanwhile) {
+    /** Lets no bytes pass between two groups while an action runs. */
+    void separate(List<Integer> some, List<Integer> others, Runnable meanwhile) {
         cut(some, others, () -> cut(others, some, meanwhile));
     }
 

@@ -82,6 +82,13 @@ final class SimulatedMachines implements Machines {
         hosts.get(port).delayMs(0);
     }
 
+    /** Loses a share of the packets between a node and the others, for a while. */
+    void losePacketsFor(int port, int ms, double share) {
+        hosts.get(port).losePackets(share);
+        Pause.ms(ms);
+        hosts.get(port).losePackets(0);
+    }
+
     /** Lets half of the threads of a node run slowly, for a while. */
     void slowThreadsFor(int port, int ms) {
         hosts.get(port).slowThreads(ThreadLocalRandom.current().nextLong());

@@ -43,6 +43,8 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
         /** A primary is silent until a replica has replaced it, and a little longer. */
         LONG_SILENCE(1),
         RESET(2), SLOW_LINK(2), SLOW_THREADS(2), NO_NEW_CONNECTIONS(2),
+        /** A node loses packets, so that its connections overtake each other. */
+        LOSSY_LINK(3),
         /** All nodes lose their power at once. */
         BLACKOUT(1),
         /** The network divides the nodes into two groups. */

@@ -67,7 +67,7 @@ final class Story {
         sync = List.of("always", "everysec", NEVER).get(random.nextInt(3));
         primary = new TrialNode(folder, List.of("--save", "", "--dbfilename", "none.rdb", "--repl-diskless-sync-delay", "0"));
         node = new TrialNode(folder, List.of("--appendonly", "yes", "--appendfsync", sync, "--save", "", "--logfile", "log",
-                "--aof-use-rdb-preamble", random.nextBoolean() ? "yes" : "no"));
+                "--aof-use-rdb-preamble", random.nextBoolean() ? "yes" : "no", "--rdb-key-save-delay", random.nextBoolean() ? "0" : "10000"));
         List<Ledger> all = new ArrayList<>(keys);
         all.add(function);
         promises = new Promises(keys, all);
@@ -357,8 +357,23 @@ final class Story {
             if (replies.getLast() instanceof Frame.Array) {
                 promises.known(key, value, before);
                 transacted = true;
+                if (key == keys.getFirst()) {
+                    checkDisk(client, key.name() + TWIN + "\r\n$" + text.length() + "\r\n" + text + "\r\n");
+                }
             }
         });
+    }
+
+    /** Only few plays lose their power before the next sync. So this looks at the disk at once if WAITAOF confirms a write. */
+    private void checkDisk(Connection client, String written) {
+        try {
+            if (client.ask("WAITAOF", "1", "0", "1") instanceof Frame.Array counts && counts.items().getFirst().text().equals("1")
+                    && node.disk().unsyncedIncrement().contains(written)) {
+                problems.add("WAITAOF has confirmed a write that no sync has covered: " + written);
+            }
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     private void read() {

@@ -10,9 +10,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -136,6 +138,14 @@ public final class TrialDisk implements Disk {
         }
         forget(namings.subList(0, kept));
         namings.clear();
+    }
+
+    /** The end of the newest increment of the append-only file, as far as a loss of power could take it away. */
+    synchronized String unsyncedIncrement() throws IOException {
+        Path newest = durable.keySet().stream().filter(file -> file.toString().endsWith(".incr.aof"))
+                .max(Comparator.comparingInt((Path file) -> file.toString().length()).thenComparing(Path::compareTo)).orElse(null);
+        long bytes = newest == null || !Files.exists(newest) ? 0 : Files.size(newest) - durable.get(newest);
+        return bytes <= 0 ? "" : new String(files.read(newest, durable.get(newest), Math.toIntExact(bytes)), StandardCharsets.ISO_8859_1);
     }
 
     /** All files in a folder are lost, except those with the given names. Call this after {@link #cut}. */
@@ -274,8 +284,8 @@ public final class TrialDisk implements Disk {
 
         @Override
         public void sync() throws IOException {
-            slow();
             long now = length;
+            slow();
             // the process may end during a sync
             file.sync();
             change(() -> {
@@ -312,8 +322,8 @@ public final class TrialDisk implements Disk {
 
     @Override
     public void sync(Path file) throws IOException {
-        slow();
         long length = Files.size(file);
+        slow();
         files.sync(file);
         change(() -> {
             synced(file, length);

@@ -83,6 +83,8 @@ final class Edits {
                     Edit.ofCalls("io/granary/node/config/Configuration.clusterDatabasesMax", (code, _) -> code.loadConstant(DATABASES)))),
             entry("io/granary/node/client/ClientThread", List.of(Edit.ofCalls("java/lang/Thread.currentThread",
                     (code, call) -> code.invokestatic(SIMULATOR, "currentThread", call.typeSymbol())))),
+            entry("io/granary/node/cluster/GossipDriver", List.of(Edit.ofCalls("io/granary/gossip/machine/Gossip.handle", (code, call) ->
+                    code.invokestatic(SIMULATOR, "handle", call.typeSymbol().insertParameterTypes(0, call.owner().asSymbol()))))),
             entry("io/granary/node/log/LogOutput", List.of(Edit.before("write([B)V",
                     (code, method) -> code.aload(1).invokestatic(SIMULATOR, "log", method.methodTypeSymbol())))));
 

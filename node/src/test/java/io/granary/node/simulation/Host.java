@@ -24,6 +24,8 @@ public final class Host {
     /** The hosts that get no packets from this one. */
     private final List<Host> cutOff = new ArrayList<>();
     private long delayNanos;
+    private double lostShare;
+    private int kills;
     private long slowThreads;
     private boolean dropsHandshakes;
     private boolean paused;
@@ -80,6 +82,7 @@ public final class Host {
         Host before = scheduler.host();
         enter();
         Simulation.note(withoutPower ? "loses its power" : "is killed");
+        kills++;
         ending = true;
         powered = !withoutPower;
         List.copyOf(endpoints).forEach(endpoint -> endpoint.endWithProcess(withoutPower));
@@ -91,6 +94,11 @@ public final class Host {
             scheduler.dropThreadsOf(this);
             ending = false;
         }
+    }
+
+    /** How many processes of this host have been killed. */
+    public int kills() {
+        return kills;
     }
 
     /**
@@ -157,6 +165,15 @@ public final class Host {
     /** Each packet from or to this host takes so much longer from now on. */
     public void delayMs(long ms) {
         delayNanos = TimeUnit.MILLISECONDS.toNanos(ms);
+    }
+
+    /** This share of the packets between this host and other nodes is lost from now on. Each loss delays only its own connection. */
+    public void losePackets(double share) {
+        lostShare = share;
+    }
+
+    double lostShare() {
+        return lostShare;
     }
 
     /** Resets the connections with another host at both ends, as a firewall does. */

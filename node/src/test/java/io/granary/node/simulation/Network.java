@@ -91,6 +91,11 @@ final class Network {
         return random.nextLong(RETRANSMISSION_NANOS_MAX / 10, RETRANSMISSION_NANOS_MAX);
     }
 
+    /** Whether a packet is lost on a link that loses this share. */
+    boolean loses(double share) {
+        return share > 0 && random.nextDouble() < share;
+    }
+
     int windowBytes() {
         return windowBytes;
     }

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
@@ -29,6 +30,7 @@ public final class Simulation {
     /** The log without the printed lines, which must not change the play. */
     private final List<Line> notes = new ArrayList<>();
     private final Signal newLine = new Signal();
+    private final Decisions decisions = new Decisions();
     private final Map<String, Integer> situations = new TreeMap<>();
     private List<String> steps = List.of();
     private List<String> cases = List.of();
@@ -165,6 +167,16 @@ public final class Simulation {
         return play.newLine.await(() -> play.notes.size() > index, Math.max(1, timeoutMs));
     }
 
+    /** The time since the beginning of the play. Unlike a clock, this takes no time and lets no other thread run. */
+    public static long nowNanos() {
+        return current().scheduler.nowNanos();
+    }
+
+    /** Shows the watcher each decision of each gossip machine from now on, on the thread of the node. The watcher must not wait. */
+    public static void watch(Consumer<Decision> watcher) {
+        current().decisions.watch(watcher);
+    }
+
     /** Says whether the play has reached a rare situation. A long run fails if none of its plays has. */
     public static void count(String situation, boolean reached) {
         current().situations.merge(situation, reached ? 1 : 0, Math::max);
@@ -191,6 +203,10 @@ public final class Simulation {
 
     Scheduler scheduler() {
         return scheduler;
+    }
+
+    Decisions decisions() {
+        return decisions;
     }
 
     Network network() {

@@ -1,6 +1,10 @@
 package io.granary.node.simulation;
 
+import io.granary.gossip.Input;
+import io.granary.gossip.Output;
+import io.granary.gossip.machine.Gossip;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /** What the rewritten classes of Granary and Netty call, beside the hooks of the JDK. {@link Edits} names the callers. */
 public final class SimulatorHooks {
@@ -25,6 +29,12 @@ public final class SimulatorHooks {
 
     public static void log(byte[] lines) {
         Simulation.note(new String(lines, StandardCharsets.UTF_8));
+    }
+
+    public static List<Output> handle(Gossip machine, long nowMs, Input input) {
+        List<Output> outputs = machine.handle(nowMs, input);
+        Simulation.current().decisions().made(Simulation.current().scheduler().host(), nowMs, input, outputs);
+        return outputs;
     }
 
     /** A thread of a play gives way for a while. Other threads, such as those of cleaners, only spin on. */

@@ -164,6 +164,9 @@ final class TcpSocket extends Endpoint {
 
     private void send(Runnable arrival) {
         long delayNanos = network.latencyNanos() + host.delayNanos() + remoteHost.delayNanos();
+        if (isBetweenNodes() && network.loses(Math.max(host.lostShare(), remoteHost.lostShare()))) {
+            delayNanos += network.retransmissionNanos();
+        }
         outgoing.add(new Packet(network.scheduler().nowNanos() + delayNanos, arrival));
         if (outgoing.size() == 1) {
             network.scheduler().after(delayNanos, this::deliver);
@@ -184,8 +187,11 @@ final class TcpSocket extends Endpoint {
 
     /** The handshake needs both directions. */
     private boolean mayShakeHands() {
-        boolean betweenNodes = host != network.outside() && remoteHost != network.outside() && host != remoteHost;
-        return remoteHost.reaches(host) && !(betweenNodes && (host.dropsHandshakes() || remoteHost.dropsHandshakes()));
+        return remoteHost.reaches(host) && !(isBetweenNodes() && (host.dropsHandshakes() || remoteHost.dropsHandshakes()));
+    }
+
+    private boolean isBetweenNodes() {
+        return host != network.outside() && remoteHost != network.outside() && host != remoteHost;
     }
 
     // ---- the end ----

@@ -47,6 +47,7 @@ public final class ClusterClient implements AutoCloseable {
     /** The node that serves a slot, as far as a redirection has told it. */
     private final Map<Integer, Integer> owners = new HashMap<>();
     private int next;
+    private int firstDatabase;
 
     private record Place(int port, int database) {}
 
@@ -73,6 +74,12 @@ public final class ClusterClient implements AutoCloseable {
         this.used = used;
         this.patienceMs = patienceMs;
         this.over = over;
+    }
+
+    /** Lets the numbers of databases in all later calls count from this one. Returns this client. */
+    public ClusterClient in(int database) {
+        firstDatabase = database;
+        return this;
     }
 
     private static List<byte[]> request(String... words) {
@@ -237,8 +244,9 @@ public final class ClusterClient implements AutoCloseable {
             try {
                 connection = Connection.to(place.port());
                 connections.put(place, connection);
-                if (place.database() > 0 && connection.ask("SELECT", Integer.toString(place.database())).isError()) {
-                    throw new IOException("no database " + place.database());
+                int database = firstDatabase + place.database();
+                if (database > 0 && connection.ask("SELECT", Integer.toString(database)).isError()) {
+                    throw new IOException("no database " + database);
                 }
             } catch (IOException | RuntimeException _) {
                 forget(place);

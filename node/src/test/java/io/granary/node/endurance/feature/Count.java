@@ -46,6 +46,10 @@ final class Count {
         confirmed.put(length, Long.toString(sent));
     }
 
+    boolean hasNoConfirmation() {
+        return length == 0;
+    }
+
     void check(Frame list) {
         List<String> elements = list.items().stream().map(Frame::text).toList();
         assertThat(length).as("%s: the server has confirmed none", name).isPositive();

@@ -24,6 +24,11 @@ public interface Feature extends AutoCloseable {
         return true;
     }
 
+    /** Whether the clients may be given another database than 0. */
+    default boolean worksInAnyDatabase() {
+        return false;
+    }
+
     /** Whether the clients need shards with replicas. */
     default boolean needsReplicas() {
         return false;

@@ -88,7 +88,7 @@ public final class Features {
         Collections.shuffle(tags, random);
         Load load = new Load(tags.subList(0, evicts ? 1 : 1 + random.nextInt(tags.size())), safety, evicts);
         List<Feature> chosen = new ArrayList<>(List.of(new VersionedValues(load), new KeysWrittenOnce(load),
-                new ReplacedPrimaries(quorum && random.nextInt(PLAYS_PER_PLAIN_READS) > 0)));
+                new ReplacedPrimaries(quorum, quorum && random.nextInt(PLAYS_PER_PLAIN_READS) > 0)));
         Stream.of(new ExpiringKeys(load), new Queues(load)).filter(_ -> random.nextBoolean()).forEach(chosen::add);
         if (evicts) {
             chosen.add(new FullCache(load, random));

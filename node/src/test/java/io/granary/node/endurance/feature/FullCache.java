@@ -4,6 +4,7 @@ import static io.granary.node.endurance.feature.Load.words;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
@@ -17,11 +18,14 @@ final class FullCache implements ProductionFeature {
     private static final int LIMIT_BYTES = 1_200_000;
     private static final int ENTRY_BYTES_MAX = 60_000;
     private static final int ENTRIES_PER_WRITE = 4;
+    private static final int PERSISTED_MAX = 2;
     private static final int TTL_MS = 2500;
 
     private final Load load;
     private final String policy;
     private int entries;
+    /** No older entry has an expiry. */
+    private int oldest;
 
     FullCache(Load load, RandomGenerator random) {
         this.load = load;
@@ -46,12 +50,35 @@ final class FullCache implements ProductionFeature {
         }
     }
 
+    /** The oldest entry is a likely candidate for the next eviction. */
+    private void persistOldest(ClusterClient client, List<String> persisted) throws IOException {
+        if (persisted.size() == PERSISTED_MAX) {
+            requireAndDelete(client, persisted.removeFirst());
+        }
+        for (oldest = Math.max(oldest, entries - 4 * LIMIT_BYTES / ENTRY_BYTES_MAX); oldest < entries; oldest++) {
+            String key = load.anyTag() + "cache:" + oldest;
+            if (client.ask("PERSIST", key).text().equals("1")) {
+                persisted.add(key);
+                return;
+            }
+        }
+    }
+
+    private static void requireAndDelete(ClusterClient client, String key) throws IOException {
+        assertThat(client.ask("DEL", key).text()).as("the deletions of %s, which has no expiry any more", key).isEqualTo("1");
+    }
+
     /** Leaves no entry, so that the data are at rest. */
     @Override
     public void check(ClusterClient client) throws IOException {
+        List<String> persisted = new ArrayList<>();
         int written = 0;
         for (; written < 4 * LIMIT_BYTES / ENTRY_BYTES_MAX; written += ENTRIES_PER_WRITE) {
             fill(client);
+            persistOldest(client, persisted);
+        }
+        for (String key : persisted) {
+            requireAndDelete(client, key);
         }
         String tag = load.anyTag();
         assertThat(client.askNode(client.lastOwnerOf(tag), "KEYS", tag + "cache:*").items()).as("the entries of a full cache")

@@ -21,6 +21,10 @@ final class KeysWrittenOnce implements ProductionFeature {
     private static final long HOUR_MS = 3_600_000;
     private static final int WRITES_PER_DELETION = 4;
     private static final int WRITES_PER_EXPIRY = 4;
+    /** %1$s is the key, %2$s its value, and %3$d and %4$d its time to live in milliseconds and seconds. */
+    private static final List<List<String>> WRITES_WITH_EXPIRY = List.of(
+            List.of("SET %1$s %2$s PX %3$d"), List.of("SETEX %1$s %4$d %2$s"), List.of("SET %1$s %2$s", "GETEX %1$s EX %4$d"),
+            List.of("SET %1$s %2$s", "PEXPIRE %1$s %3$d"), List.of("SET %1$s %2$s", "EXPIRE %1$s %4$d"));
 
     private final Load load;
     private final List<Key> keys = new ArrayList<>();
@@ -79,8 +83,11 @@ final class KeysWrittenOnce implements ProductionFeature {
             key.earliestMs = System.currentTimeMillis() + HOUR_MS - Load.SKEW_MS;
             key.latestMs = Long.MAX_VALUE;
         }
-        assertThat(client.ask(words(expires ? "SET %s %s PX " + HOUR_MS : "SET %s %s", key.name, key.value)).text()).isEqualTo("OK");
-        if (expires) {
+        if (!expires) {
+            assertThat(client.ask("SET", key.name, key.value).text()).isEqualTo("OK");
+        } else {
+            client.transaction(0, key.name, Load.any(WRITES_WITH_EXPIRY).stream()
+                    .map(request -> words(request, key.name, key.value, HOUR_MS, HOUR_MS / 1000)).toArray(String[][]::new));
             key.latestMs = System.currentTimeMillis() + HOUR_MS + Load.SKEW_MS;
         }
         key.state = load.safety().covers(client, key.name) ? State.PRESENT : State.EITHER;

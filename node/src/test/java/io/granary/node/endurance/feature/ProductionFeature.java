@@ -7,4 +7,9 @@ interface ProductionFeature extends Feature {
     default boolean leavesDataAtRest() {
         return true;
     }
+
+    @Override
+    default boolean worksInAnyDatabase() {
+        return true;
+    }
 }

@@ -20,6 +20,11 @@ final class RepeatedRequests implements Feature {
     }
 
     @Override
+    public boolean needsMoreWork() {
+        return count.hasNoConfirmation();
+    }
+
+    @Override
     public void check(ClusterClient client) throws IOException {
         count.check(client.ask("LRANGE", KEY, "0", "-1"));
     }

@@ -16,6 +16,8 @@ import java.util.stream.IntStream;
 /**
  * With any settings, a primary that has been replaced acknowledges no write. With {@code cluster-linearizable-reads}, it shows no old value
  * either. As soon as another node acknowledges a write to a key, the client asks the former primary of this key, which may be cut off.
+ *
+ * <p>A primary cannot know whether it has been replaced. So each of these replies also needs a lease, whether or not there is a successor.
  */
 final class ReplacedPrimaries implements ProductionFeature {
 
@@ -27,13 +29,17 @@ final class ReplacedPrimaries implements ProductionFeature {
     private static final Duration TIMEOUT = Duration.ofMillis(60);
     private static final Pattern EPOCH = Pattern.compile("cluster_my_epoch:(\\d+)");
 
+    private final Leases leases = new Leases();
+    private final boolean quorum;
     private final boolean reads;
     private final Client steady = new Client("successor-0");
     private final Client alert = new Client("successor-1");
+    private final Witness reader = new Witness("reader", TIMEOUT);
     private final List<Client> clients = List.of(steady, alert);
 
     /** @param reads whether reads are linearizable */
-    ReplacedPrimaries(boolean reads) {
+    ReplacedPrimaries(boolean quorum, boolean reads) {
+        this.quorum = quorum;
         this.reads = reads;
     }
 
@@ -49,7 +55,8 @@ final class ReplacedPrimaries implements ProductionFeature {
 
     @Override
     public List<Worker> workers() {
-        return List.of(cluster -> steady.write(cluster.anyPort(), Load.any(steady.keys)), _ -> writeAtNextWinner());
+        return List.of(cluster -> steady.write(cluster.anyPort(), Load.any(steady.keys)), _ -> writeAtNextWinner(),
+                _ -> readAtLastPrimary());
     }
 
     /** A lease that lasts too long shows only just after an election. */
@@ -64,6 +71,23 @@ final class ReplacedPrimaries implements ProductionFeature {
         }
     }
 
+    /** With a quorum, a write that changes nothing counts as a write. */
+    private void readAtLastPrimary() {
+        String key = Load.any(alert.keys);
+        if (quorum && alert.primaries.containsKey(key)) {
+            send(reader, alert.primaries.get(key), reads && Load.random(2) == 0 ? CheckedRequest.count(key) : CheckedRequest.getEx(key));
+        }
+    }
+
+    private Witness.Report send(Witness witness, int port, CheckedRequest request) {
+        long sentNanos = Simulation.nowNanos();
+        Witness.Report report = witness.send(port, request);
+        if (report.operation().outcome() == Outcome.DONE && !leases.hadOneSince(port, sentNanos)) {
+            throw new AssertionError("a node without a lease has answered: " + report.operation());
+        }
+        return report;
+    }
+
     @Override
     public void check(ClusterClient cluster) {
         assertThat(clients).as("each client has written").noneMatch(client -> client.primaries.isEmpty());
@@ -72,6 +96,7 @@ final class ReplacedPrimaries implements ProductionFeature {
     @Override
     public void close() {
         clients.forEach(client -> client.witness.close());
+        reader.close();
     }
 
     private final class Client {
@@ -92,7 +117,7 @@ final class ReplacedPrimaries implements ProductionFeature {
             for (int i = 0; i < REQUESTS_PER_WRITE_MAX && port != 0; i++) {
                 int former = primaries.getOrDefault(key, port);
                 Witness.Report write =
-                        witness.send(port, port == former ? CheckedRequest.increment(key, "") : CheckedRequest.incrementWithInfo(key));
+                        send(witness, port, port == former ? CheckedRequest.increment(key, "") : CheckedRequest.incrementWithInfo(key));
                 if (write.operation().outcome() == Outcome.DONE) {
                     primaries.put(key, port);
                     if (port != former) {
@@ -107,13 +132,13 @@ final class ReplacedPrimaries implements ProductionFeature {
         /** The node may serve the key again by now, but only in a later epoch. */
         private void askFormerPrimary(int port, String key, Witness.Report newer) {
             if (reads) {
-                Witness.Report read = witness.send(port, CheckedRequest.count(key));
+                Witness.Report read = send(witness, port, CheckedRequest.count(key));
                 if (read.operation().outcome() == Outcome.DONE) {
                     assertThat(number(read.reply())).as("%s after %s", read.operation(), newer.operation())
                             .isGreaterThanOrEqualTo(number(newer.reply().items().getFirst()));
                 }
             }
-            Witness.Report write = witness.send(port, CheckedRequest.incrementWithInfo(key));
+            Witness.Report write = send(witness, port, CheckedRequest.incrementWithInfo(key));
             if (write.operation().outcome() == Outcome.DONE) {
                 assertThat(epoch(write)).as("the epoch of %s after %s", write.operation(), newer.operation()).isGreaterThan(epoch(newer));
             }

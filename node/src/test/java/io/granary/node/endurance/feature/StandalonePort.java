@@ -50,6 +50,11 @@ final class StandalonePort extends StandaloneFeature {
     }
 
     @Override
+    public boolean needsMoreWork() {
+        return pairs.hasNoConfirmation() || pushes.hasNoConfirmation();
+    }
+
+    @Override
     public void check(ClusterClient client) throws IOException {
         pushes.check(ask(client, 0, "LRANGE", "pushes", "0", "-1"));
         pairs.check(ask(client, DATABASE, "LRANGE", "one", "0", "-1"));

@@ -55,6 +55,11 @@ final class StandaloneScripts extends StandaloneFeature {
     }
 
     @Override
+    public boolean needsMoreWork() {
+        return runs.hasNoConfirmation();
+    }
+
+    @Override
     public void check(ClusterClient client) throws IOException {
         runs.check(ask(client, 0, "LRANGE", KEY, "0", "-1"));
     }

@@ -65,6 +65,16 @@ final class VersionedValues implements ProductionFeature {
             this.changes = List.of(changes);
         }
 
+        /** Has the key, the time and the element as arguments; null if elements cannot expire. */
+        String expireElement() {
+            return switch (this) {
+                case HASH -> "HPEXPIREAT %s %d FIELDS 1 %s";
+                case SET -> "SPEXPIREAT %s %d MEMBERS 1 %s";
+                case SORTED_SET -> "ZPEXPIREAT %s %d MEMBERS 1 %s";
+                case STRING, LIST, STREAM -> null;
+            };
+        }
+
         /** The arguments that make a value large. */
         String filling() {
             return IntStream.range(0, ELEMENTS_OF_LARGE).mapToObj(i -> switch (this) {
@@ -182,6 +192,9 @@ final class VersionedValues implements ProductionFeature {
                 }
             }
             type.changes.forEach(change -> changes.add(words(change, key, version, element(version), element(version - KEPT_ELEMENTS))));
+            if (type.expireElement() != null && !load.evicts()) {
+                changes.add(words(type.expireElement(), key, FAR_UNIX_MS + version, element(version)));
+            }
             if (version % 3 == 1 && !load.evicts()) {
                 changes.add(version % 2 == 0 ? words("PERSIST %s", key) : words("PEXPIREAT %s %d", key, FAR_UNIX_MS + version));
             }

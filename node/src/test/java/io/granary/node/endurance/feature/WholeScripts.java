@@ -24,12 +24,6 @@ final class WholeScripts implements Feature {
         KEYS.forEach(key -> counts.put(key, new Count("the runs of a script with many writes to " + key)));
     }
 
-    /** The last release may end a script between two writes. */
-    @Override
-    public boolean worksDuringUpgrades() {
-        return false;
-    }
-
     @Override
     public List<Worker> workers() {
         return KEYS.stream().<Worker>map(key -> client -> run(client, key, counts.get(key))).toList();
@@ -42,6 +36,17 @@ final class WholeScripts implements Feature {
         } else {
             runs.confirm(reply);
         }
+    }
+
+    /** The last release may end a script between two writes. */
+    @Override
+    public boolean worksDuringUpgrades() {
+        return false;
+    }
+
+    @Override
+    public boolean needsMoreWork() {
+        return counts.values().stream().anyMatch(Count::hasNoConfirmation);
     }
 
     @Override
