@@ -28,7 +28,7 @@ def repeat(unit):
 def redis_py():
     from redis.sentinel import Sentinel
 
-    server = Sentinel([("127.0.0.1", port) for port in ports]).master_for("mymaster")
+    server = Sentinel([("127.0.0.1", port) for port in ports], socket_timeout=2).master_for("mymaster")
     repeat(lambda job: server.rpush("redis-py", job))
 
 
@@ -37,7 +37,7 @@ def celery():
     from celery import Celery
 
     app = Celery(broker=";".join(f"sentinel://127.0.0.1:{port}" for port in ports))
-    app.conf.update(broker_transport_options={"master_name": "mymaster"}, task_default_queue="live")
+    app.conf.update(broker_transport_options={"master_name": "mymaster", "socket_timeout": 2}, task_default_queue="live")
     ran = queue.Queue()
 
     @app.task(name="run")

@@ -273,6 +273,7 @@ public final class Node implements Server {
     public List<Executor> threads() {
         List<Executor> threads = new ArrayList<>(loops.executors());
         peers.cluster().thread().ifPresent(threads::add);
+        features.forEach(feature -> threads.addAll(feature.threads()));
         return threads;
     }
 

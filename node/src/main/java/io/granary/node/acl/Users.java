@@ -23,6 +23,7 @@ public final class Users {
 
     private static final List<String> FULL_RIGHTS = List.of("+@all", "~*", "&*", "on", "nopass");
 
+    private final Supplier<? extends CommandTable<?>> table;
     private final KnownCommands commands;
     private final KnownCommands commandsOfOthers;
     private final BooleanSupplier allChannels;
@@ -38,12 +39,18 @@ public final class Users {
      * @param log         notes what is denied to them
      */
     public Users(Supplier<? extends CommandTable<?>> table, BooleanSupplier allChannels, AclLog log) {
+        this.table = table;
         commands = new KnownCommands(table, false);
         commandsOfOthers = new KnownCommands(table, true);
         this.allChannels = allChannels;
         this.log = log;
         defaultUser = new User(DEFAULT, fullRights());
         byName.put(DEFAULT, defaultUser);
+    }
+
+    /** Users for a port with its own login: only a default user with all rights. They have the same ACL LOG. */
+    public Users separate() {
+        return new Users(table, allChannels, log);
     }
 
     /** Sets the listener for changes that end connections. */

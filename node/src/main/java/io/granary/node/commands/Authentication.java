@@ -9,11 +9,13 @@ import io.granary.node.client.ClientSession;
 import io.granary.node.client.ClientText;
 import io.granary.node.client.UserShare;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
-/** Logs clients in: AUTH, and the option of HELLO. */
+/** The rules by which clients log in, at each port of a node: AUTH, and the option of HELLO. */
 public final class Authentication {
 
     private static final CommandException WRONG =
@@ -28,22 +30,43 @@ public final class Authentication {
         this.outdated = outdated;
     }
 
-    /** Logs the client in as the default user. Refuses if that user has no password. */
-    void authenticate(NodeCall call, byte[] password) {
-        if (users.defaultUser().rules().nopass()) {
+    public record Credentials(String name, byte[] password) {}
+
+    /**
+     * An attempt to log in, as ACL LOG shows it.
+     *
+     * @param client describes the client
+     */
+    public record Attempt(String command, Context context, Supplier<String> client, long nowMs) {}
+
+    /** Parses AUTH. Refuses a password alone if the default user has none. */
+    public Credentials ofAuth(Request request) {
+        if (request.count() > 3) {
+            throw Errors.SYNTAX;
+        }
+        if (request.count() == 2 && users.defaultUser().rules().nopass()) {
             throw Errors.err("AUTH <password> called without any password configured for the default user. Are you sure your"
                     + " configuration is correct?");
         }
-        authenticate(call, Users.DEFAULT, password);
+        return new Credentials(request.count() == 2 ? Users.DEFAULT : request.toText(1), request.toBytes(request.count() - 1));
+    }
+
+    /** Returns the user, or throws the error for the client. */
+    public User verify(Credentials login, Attempt attempt) {
+        User user = users.find(login.name());
+        if (user == null || !user.rules().accepts(login.password())) {
+            throw refused(login, attempt);
+        }
+        return user;
     }
 
     /** Logs the client in, or refuses it. */
-    void authenticate(NodeCall call, String name, byte[] password) {
+    void authenticate(NodeCall call, Credentials login) {
         ClientSession session = call.session();
-        User user = users.find(name);
-        if (user == null || !user.rules().accepts(password)) {
-            throw refused(call, name);
-        }
+        Attempt attempt = new Attempt(
+                call.request().toText(0), session.transaction().open() ? Context.MULTI : Context.TOPLEVEL, () -> ClientText.of(session),
+                call.nowMs());
+        User user = verify(login, attempt);
         if (!session.joins(user)) {
             session.closeAfterReply();
             throw UserShare.tooManyClients(user);
@@ -53,7 +76,7 @@ public final class Authentication {
             // Another client has just deleted the user. It may not have closed this connection, because the login was not
             // visible yet.
             logOut(session);
-            throw refused(call, name);
+            throw refused(login, attempt);
         }
     }
 
@@ -62,14 +85,13 @@ public final class Authentication {
         session.login(users.defaultUser(), users.openToAll());
     }
 
-    private CommandException refused(NodeCall call, String name) {
+    private CommandException refused(Credentials login, Attempt attempt) {
         if (outdated.getAsBoolean()) {
             // clients try again after this error, but not after a wrong password
             return Errors.LOADING;
         }
-        Context context = call.session().transaction().open() ? Context.MULTI : Context.TOPLEVEL;
-        users.log().add(new AclLog.Event(Reason.AUTH, context, call.request().toText(0), name),
-                ClientText.of(call.session()), call.nowMs());
+        users.log().add(
+                new AclLog.Event(Reason.AUTH, attempt.context(), attempt.command(), login.name()), attempt.client().get(), attempt.nowMs());
         return WRONG;
     }
 }

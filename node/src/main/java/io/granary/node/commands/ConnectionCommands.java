@@ -13,11 +13,9 @@ import io.granary.node.client.ReplyMode;
 import io.granary.node.config.TextSetting;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.info.BuiltInModule;
-import io.granary.node.system.Version;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
-import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import java.util.List;
@@ -74,11 +72,7 @@ public final class ConnectionCommands {
     }
 
     private void auth(NodeCall call) {
-        switch (call.argc()) {
-            case 2 -> authentication.authenticate(call, call.request().toBytes(1));
-            case 3 -> authentication.authenticate(call, call.request().toText(1), call.request().toBytes(2));
-            default -> throw Errors.SYNTAX;
-        }
+        authentication.authenticate(call, authentication.ofAuth(call.request()));
         call.reply().ok();
     }
 
@@ -155,63 +149,21 @@ public final class ConnectionCommands {
 
     private void hello(NodeCall call) {
         ClientSession session = call.session();
-        long version = 0;
-        if (call.argc() > 1) {
-            version = protocol(call);
-        }
-        String user = null;
-        byte[] password = null;
-        String name = null;
-        for (int i = 2; i < call.argc(); i++) {
-            if (call.is(i, "AUTH") && i + 2 < call.argc()) {
-                user = call.request().toText(i + 1);
-                password = call.request().toBytes(i + 2);
-                i += 2;
-            } else if (call.is(i, "SETNAME") && i + 1 < call.argc()) {
-                name = ClientCommands.clientName(call.request().toText(++i));
-            } else {
-                throw Errors.err("Syntax error in HELLO option '" + call.request().toText(i) + "'");
-            }
-        }
-        if (user != null) {
-            authentication.authenticate(call, user, password);
+        Hello hello = Hello.of(call.request(), session.resp3());
+        if (hello.login() != null) {
+            authentication.authenticate(call, hello.login());
         }
         if (!session.authenticated()) {
-            throw new CommandException("NOAUTH HELLO must be called with the client already authenticated, otherwise the"
-                    + " HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP"
-                    + " protocol version at the same time");
+            throw Hello.NO_AUTH;
         }
-        if (name != null) {
-            session.profile().name(name);
+        if (hello.name() != null) {
+            session.profile().name(hello.name());
         }
-        if (version != 0) {
-            session.resp3(version == 3);
-            call.reply().resp3(version == 3);
-        }
-        describe(call.reply(), session, call.keyspace().numbers().areDistributed(session.database()), replica.getAsBoolean());
-    }
-
-    private static long protocol(NodeCall call) {
-        long version;
-        try {
-            version = call.integerArg(1);
-        } catch (CommandException _) {
-            throw Errors.err("Protocol version is not an integer or out of range");
-        }
-        if (version < 2 || version > 3) {
-            throw new CommandException("NOPROTO unsupported protocol version");
-        }
-        return version;
-    }
-
-    private void describe(ReplyWriter reply, ClientSession session, boolean clustered, boolean replica) {
-        reply.map(zone.isEmpty() ? 7 : 8);
-        field(reply, "server", "redis");
-        field(reply, "version", Version.REDIS);
-        field(reply, "proto", session.resp3() ? 3 : 2);
-        field(reply, "id", session.id());
-        field(reply, "mode", clustered ? "cluster" : "standalone");
-        field(reply, "role", replica ? "replica" : "master");
+        session.resp3(hello.resp3());
+        ReplyWriter reply = call.reply();
+        boolean clustered = call.keyspace().numbers().areDistributed(session.database());
+        hello.answer(reply, session.id(), clustered ? "cluster" : "standalone", zone.isEmpty() ? 2 : 3);
+        field(reply, "role", replica.getAsBoolean() ? "replica" : "master");
         reply.bulk("modules");
         BuiltInModule.list(reply);
         if (!zone.isEmpty()) {

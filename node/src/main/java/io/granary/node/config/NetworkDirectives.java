@@ -28,6 +28,10 @@ final class NetworkDirectives {
             of("sentinel-names", new SentinelNames(), SentinelNames.FIRST,
                     "The names by which clients of `sentinel-port` know the standalone servers. The same on all nodes. Further servers are "
                             + "`mymaster2` and so on.").effective().ofNode(),
+            flag("sentinel-auth", true, "Whether clients of `sentinel-port` log in as the users of the node. With `no` they need no password.")
+                    .effective().ofNode(),
+            optionalText("sentinel-requirepass", "A password of its own for `sentinel-port`. If it is set, `sentinel-auth` has no effect.")
+                    .effective().ofNode(),
             number("tcp-backlog", 0, Integer.MAX_VALUE, 511,
                     "The maximum number of connections that wait to be accepted.").fixed().effective(),
             path("unixsocket", "The path of a Unix socket for clients.").fixed().effective(),

@@ -6,6 +6,7 @@ import io.granary.node.problem.ProblemReport;
 import io.granary.node.process.StartFailure;
 import io.granary.slots.command.Command;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -38,6 +39,11 @@ public interface NodeFeature {
 
     /** The node has started: it serves clients, and its replication runs. */
     default void serving() {}
+
+    /** The feature's own threads that answer clients. A test occupies them to make the node silent. */
+    default List<Executor> threads() {
+        return List.of();
+    }
 
     /** The node may have lost slots, or has become a replica. Called on any thread. */
     default void servesLess() {}

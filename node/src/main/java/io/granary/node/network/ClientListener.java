@@ -28,7 +28,6 @@ import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.AttributeKey;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
@@ -49,18 +48,6 @@ import org.jspecify.annotations.Nullable;
 public final class ClientListener implements AutoCloseable {
 
     private static final String FULL = "-ERR max number of clients reached";
-    private static final String PROTECTED = "-DENIED Redis is running in protected mode because protected mode is enabled and no"
-            + " password is set for the default user. In this mode connections are only accepted from the loopback interface."
-            + " If you want to connect from external computers to Redis you may adopt one of the following solutions:"
-            + " 1) Just disable protected mode sending the command 'CONFIG SET protected-mode no' from the loopback interface"
-            + " by connecting to Redis from the same host the server is running, however MAKE SURE Redis is not publicly"
-            + " accessible from internet if you do so. Use CONFIG REWRITE to make this change permanent."
-            + " 2) Alternatively you can just disable the protected mode by editing the Redis configuration file, and setting"
-            + " the protected mode option to 'no', and then restarting the server."
-            + " 3) If you started the server manually just for testing, restart it with the '--protected-mode no' option."
-            + " 4) Set up an authentication password for the default user."
-            + " NOTE: You only need to do one of the above things in order for the server to start accepting connections from"
-            + " the outside.";
 
     private final EventLoops loops;
     private final ClientRegistry registry;
@@ -73,7 +60,7 @@ public final class ClientListener implements AutoCloseable {
     private final BooleanSetting shared;
     private final BooleanSetting clustered;
     private final KeepAlive keepAlive;
-    private final BooleanSetting protectedMode;
+    private final ProtectedMode protectedMode;
     private final TextSetting unixSocket;
     /** Null if there is no Unix socket. */
     private final @Nullable Path unixPath;
@@ -99,7 +86,7 @@ public final class ClientListener implements AutoCloseable {
         acceptors = new Acceptors(loops, configuration.number("tcp-backlog").intValue());
         LongSetting keepAliveSeconds = configuration.number("tcp-keepalive");
         keepAlive = new KeepAlive(keepAliveSeconds, loops.transport());
-        protectedMode = configuration.flag("protected-mode");
+        protectedMode = new ProtectedMode(configuration, registry.users());
         unixSocket = configuration.text("unixsocket");
         unixPath = configuration.path("unixsocket");
         unixSocketMode = configuration.number("unixsocketperm");
@@ -283,8 +270,8 @@ public final class ClientListener implements AutoCloseable {
         }
         if (full) {
             client.pipeline().addLast(new RefusedConnection(FULL, 0));
-        } else if (protectedMode.value() && registry.users().defaultUser().rules().nopass() && !isLocal(client.remoteAddress())) {
-            client.pipeline().addLast(new RefusedConnection(PROTECTED, 0));
+        } else if (protectedMode.refuses(client)) {
+            client.pipeline().addLast(protectedMode.refusal());
         } else if (server >= 0) {
             standalone.get(server).admit(client, secured);
         } else {
@@ -314,10 +301,6 @@ public final class ClientListener implements AutoCloseable {
         } else if (server >= 0) {
             standalone.get(server).user(client, name);
         }
-    }
-
-    private static boolean isLocal(SocketAddress address) {
-        return !(address instanceof InetSocketAddress inet) || inet.getAddress().isLoopbackAddress();
     }
 
     /** Stops accepting clients. Connected clients stay. */

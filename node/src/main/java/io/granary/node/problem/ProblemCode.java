@@ -90,6 +90,8 @@ public enum ProblemCode {
     /** Its facts are {@code keys} and {@code bytes}. */
     KEYS_FLUSHED("If this was a mistake, bring the keys back with granary undo"),
     FOLLOWING_STALLED("Correct what the cause names, or end the following"),
+    /** The node of the problem does not tell its standalone and Sentinel ports. */
+    SENTINEL_PORTS("Upgrade the other node, and allow masteruser the command CLUSTER PORTS"),
     SOURCE_FAILED("Start the database or service, or correct the definition of the source");
 
     private final String advice;

@@ -7,7 +7,9 @@ import io.granary.gossip.NodeView;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.embedded.ShortNodeTimeout;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Gives the slot of the standalone server to other nodes of a cluster. Each method returns when all nodes know the new owner. */
@@ -64,14 +66,34 @@ public record OwnerChanges(EmbeddedCluster cluster) {
         return from;
     }
 
-    private EmbeddedNode syncedReplica() {
+    /**
+     * Makes the owner silent until a replica has taken over.
+     *
+     * @param meanwhile gets the new owner while the old one is still silent
+     */
+    public void silence(Consumer<EmbeddedNode> meanwhile) {
+        EmbeddedNode from = owner();
+        EmbeddedNode to = syncedReplica();
+        try (ShortNodeTimeout _ = new ShortNodeTimeout(cluster)) {
+            from.pause();
+            try {
+                await().atMost(PATIENCE).until(() -> to.view().isMine(0));
+                meanwhile.accept(to);
+            } finally {
+                from.resume();
+            }
+        }
+        awaitOwner(to);
+    }
+
+    public EmbeddedNode syncedReplica() {
         EmbeddedNode from = owner();
         Predicate<EmbeddedNode> ready = node -> from.id().equals(node.view().myself().primary()) && node.isInSync();
         await().atMost(PATIENCE).until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning).anyMatch(ready));
         return find(ready);
     }
 
-    private void awaitOwner(EmbeddedNode to) {
+    public void awaitOwner(EmbeddedNode to) {
         await().atMost(PATIENCE).until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning).allMatch(
                 node -> node.view().owner(0) != null && node.view().owner(0).id().equals(to.id())));
     }

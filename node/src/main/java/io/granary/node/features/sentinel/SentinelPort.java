@@ -1,6 +1,13 @@
 package io.granary.node.features.sentinel;
 
+import static io.granary.slots.command.CommandFlag.ADMIN;
+import static io.granary.slots.command.CommandFlag.ALLOW_BUSY;
+import static io.granary.slots.command.CommandFlag.LOADING;
+import static io.granary.slots.command.CommandFlag.NOSCRIPT;
+import static io.granary.slots.command.CommandFlag.STALE;
+
 import io.granary.gossip.ClusterView;
+import io.granary.node.acl.Users;
 import io.granary.node.client.ClientRegistry;
 import io.granary.node.config.BadValueException;
 import io.granary.node.config.BindAddresses;
@@ -8,17 +15,22 @@ import io.granary.node.config.BindAddresses.BindAddress;
 import io.granary.node.config.ChangeListener;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.StandalonePorts;
+import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnector;
-import io.granary.node.network.RefusedConnection;
+import io.granary.node.network.ProtectedMode;
+import io.granary.node.problem.ProblemReport;
 import io.granary.node.process.RefusedAddress;
 import io.granary.node.process.StartFailure;
 import io.granary.node.routing.Endpoints;
 import io.granary.node.system.Clock;
 import io.granary.node.system.NioEventLoops;
 import io.granary.node.tls.NodeTls;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.Errors;
+import io.granary.slots.command.Group;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
@@ -28,37 +40,34 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Listens on {@code sentinel-port} and {@code sentinel-tls-port} at the addresses of {@code bind}, and tells its clients when a server
- * has moved. Without a port it needs no thread.
+ * Listens on {@code sentinel-port} and {@code sentinel-tls-port} at the addresses of {@code bind}, and tells its clients what has
+ * changed. Without a port it needs no thread.
  */
 public final class SentinelPort implements NodeFeature {
 
     private static final long POLL_MS = 50;
-    private static final String PROTECTED = "-DENIED Redis is running in protected mode because protected mode is enabled and no"
-            + " password is set for the default user. In this mode connections are only accepted from the loopback interface.";
 
     private final Services node;
     private final Configuration configuration;
     private final Whereabouts whereabouts;
+    private final Failovers failovers;
+    private final ProtectedMode protectedMode;
     private final Set<SentinelSession> sessions = new LinkedHashSet<>();
-    /** The last place of each server, also while it has no owner. */
-    private final Map<String, Place> announced = new HashMap<>();
-    private Map<String, Place> servers = Map.of();
+    private final Announcements announcements = new Announcements();
     private @Nullable EventLoopGroup thread;
     private boolean started;
+    private volatile boolean listening;
     private volatile boolean serving;
 
     /**
@@ -73,10 +82,36 @@ public final class SentinelPort implements NodeFeature {
         this.node = node;
         this.configuration = configuration;
         whereabouts = new Whereabouts(node.nodes(), configuration, node.clock(), node.log());
+        failovers = new Failovers(node.nodes(), node.clock(), node.log());
+        protectedMode = new ProtectedMode(configuration, node.registry().users());
         ChangeListener listenAnew = this::listenAnew;
         configuration.number("sentinel-port").onChange(listenAnew);
         configuration.number("sentinel-tls-port").onChange(listenAnew);
+        configuration.flag("sentinel-auth").onChange(listenAnew);
+        configuration.text("sentinel-requirepass").onChange(listenAnew);
         configuration.text("bind").onChange(listenAnew);
+    }
+
+    @Override
+    public List<Command<NodeCall>> commands() {
+        return Command.family(Group.CLUSTER,
+                Command.of("CLUSTER PORTS", "", this::tellPorts)
+                        .doc("Granary 0.3.0", "O(1)", "An internal command. Returns the standalone and Sentinel ports of a node.")
+                        .flags(ADMIN, NOSCRIPT, LOADING, STALE, ALLOW_BUSY));
+    }
+
+    private void tellPorts(NodeCall call) {
+        if (!call.keyspace().clustered() || call.session().standalone()) {
+            throw Errors.err("This instance has cluster support disabled");
+        }
+        whereabouts.tell(call.reply());
+    }
+
+    @Override
+    public void report(ProblemReport report) {
+        if (listening) {
+            whereabouts.report(report);
+        }
     }
 
     @Override
@@ -88,6 +123,11 @@ public final class SentinelPort implements NodeFeature {
     @Override
     public void serving() {
         serving = true;
+    }
+
+    @Override
+    public synchronized List<Executor> threads() {
+        return thread == null ? List.of() : List.of(thread);
     }
 
     /** Applies CONFIG SET. If a port is not available, CONFIG SET restores the old values and calls this method again. */
@@ -115,8 +155,10 @@ public final class SentinelPort implements NodeFeature {
             throw new StartFailure("sentinel-tls-port needs standalone-tls-port.");
         }
         thread = NioEventLoops.of(1, new DefaultThreadFactory("sentinel", true));
-        listen(plain, false);
-        listen(secured, true);
+        Users users = users();
+        listen(plain, false, users);
+        listen(secured, true, users);
+        listening = true;
         thread.scheduleWithFixedDelay(this::poll, 0, POLL_MS, TimeUnit.MILLISECONDS);
     }
 
@@ -124,7 +166,18 @@ public final class SentinelPort implements NodeFeature {
         return StandalonePorts.count(configuration.text(ports)) > 0;
     }
 
-    private void listen(int port, boolean secured) throws StartFailure {
+    /** The users who may log in at this port. */
+    private Users users() {
+        String password = configuration.text("sentinel-requirepass").raw();
+        if (password.isEmpty() && configuration.flag("sentinel-auth").value()) {
+            return node.registry().users();
+        }
+        Users own = node.registry().users().separate();
+        own.requirePassword(password);
+        return own;
+    }
+
+    private void listen(int port, boolean secured, Users users) throws StartFailure {
         if (port == 0) {
             return;
         }
@@ -135,7 +188,7 @@ public final class SentinelPort implements NodeFeature {
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel client) {
-                        accept(client, secured);
+                        accept(client, secured, users);
                     }
                 });
         for (BindAddress address : BindAddresses.of(configuration.text("bind").value())) {
@@ -146,13 +199,16 @@ public final class SentinelPort implements NodeFeature {
         }
     }
 
-    private void accept(SocketChannel client, boolean secured) {
-        // A node that starts has an old view and old passwords. Clients ask their next Sentinel if the connection ends.
-        if (!serving || node.outdated().getAsBoolean() || secured && node.tls().certificates() == null || !node.registry().opened(0)) {
+    private void accept(SocketChannel client, boolean secured, Users users) {
+        // A node that starts has an old view and old passwords, and a node outside of a cluster knows no server. Lettuce and Predis
+        // believe the first Sentinel that answers, and ask the next one only if the connection ends.
+        if (!serving || node.outdated().getAsBoolean() || catchUp().servers().isEmpty() || secured && node.tls().certificates() == null
+                || !node.registry().opened(0)) {
             client.close();
             return;
         }
-        SentinelSession session = new SentinelSession(client, node, new SentinelReplies(this, client, secured, node, configuration));
+        SentinelSession session = new SentinelSession(
+                client, node, users, this::catchUp, new SentinelReplies(client, secured, failovers, node, configuration));
         sessions.add(session);
         client.closeFuture().addListener(_ -> {
             sessions.remove(session);
@@ -161,47 +217,39 @@ public final class SentinelPort implements NodeFeature {
         if (secured) {
             node.tls().acceptClient(client, session::certified);
         }
-        boolean refused = configuration.flag("protected-mode").value() && node.registry().users().defaultUser().rules().nopass()
-                && !client.remoteAddress().getAddress().isLoopbackAddress();
-        client.pipeline().addLast(refused ? new RefusedConnection(PROTECTED, 0) : session);
+        client.pipeline().addLast(protectedMode.refuses(client) ? protectedMode.refusal() : session);
     }
 
     private void poll() {
         try {
             if (serving) {
                 whereabouts.refresh(view());
-                announceMoves();
+                catchUp();
             }
         } catch (RuntimeException fault) {
             node.faults().report("the Sentinel", fault);
         }
     }
 
-    /** Takes over the present places of the servers. It runs before each request, so that no subscriber misses a move after a reply. */
-    void announceMoves() {
-        servers = whereabouts.servers(view());
-        servers.forEach((name, place) -> {
-            Place old = announced.put(name, place);
-            if (old != null && !old.hasAddressesOf(place)) {
-                new ArrayList<>(sessions).forEach(session -> session.moved(name, old, place));
-            }
-        });
+    /** Publishes what has changed. It runs before each request, so that no subscriber misses a move after a reply. */
+    private Outlook catchUp() {
+        Outlook now = whereabouts.outlook(view());
+        List<Announcements.Change> changes = announcements.next(now);
+        if (now.servers().isEmpty()) {
+            List.copyOf(sessions).forEach(SentinelSession::close);
+        } else if (!changes.isEmpty()) {
+            List.copyOf(sessions).forEach(session -> session.publish(changes));
+        }
+        return now;
     }
 
-    ClusterView view() {
+    private ClusterView view() {
         return Objects.requireNonNull(node.view().get());
-    }
-
-    Map<String, Place> servers() {
-        return servers;
-    }
-
-    List<Place> sentinels() {
-        return whereabouts.sentinels(view());
     }
 
     /** Ends the thread, and with it all sockets. */
     private void disconnect() {
+        listening = false;
         if (thread != null) {
             thread.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
             thread = null;

@@ -1,6 +1,5 @@
 package io.granary.node.features.sentinel;
 
-import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
 import io.granary.node.config.Configuration;
 import io.granary.node.routing.PreferredEndpoint;
@@ -8,13 +7,16 @@ import io.granary.node.system.IpAddress;
 import io.granary.node.system.Version;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.netty.channel.socket.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a Sentinel says about its servers, with the addresses that suit one client. The fields have the order of Redis 8.8, because some
@@ -24,6 +26,8 @@ final class SentinelReplies {
 
     private static final List<String> HELP = List.of(
             "SENTINEL <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
+            "CKQUORUM <master-name>", "    Check if this node reaches the majority of the primaries that a failover needs.",
+            "FAILOVER <master-name> [COORDINATED]", "    Let a replica take over without a loss of writes.",
             "GET-MASTER-ADDR-BY-NAME <master-name>", "    Return the ip and port number of the master with that name.",
             "MASTER <master-name>", "    Show the state and info of the specified master.",
             "MASTERS", "    Show a list of monitored masters and their state.",
@@ -31,80 +35,108 @@ final class SentinelReplies {
             "REPLICAS <master-name>", "    Show an empty list: a standalone server has no reads from replicas.",
             "SENTINELS <master-name>", "    Show a list of Sentinel instances for this master and their state.",
             "HELP", "    Print this help.");
+    private static final CommandException NO_SERVER = Errors.err("No such master with that name");
 
-    private final SentinelPort sentinel;
     private final SocketChannel client;
     private final boolean secured;
+    private final Failovers failovers;
     private final SentinelPort.Services node;
     private final Configuration configuration;
 
-    SentinelReplies(SentinelPort sentinel, SocketChannel client, boolean secured, SentinelPort.Services node, Configuration configuration) {
-        this.sentinel = sentinel;
+    SentinelReplies(SocketChannel client, boolean secured, Failovers failovers, SentinelPort.Services node, Configuration configuration) {
         this.client = client;
         this.secured = secured;
+        this.failovers = failovers;
         this.node = node;
         this.configuration = configuration;
     }
 
-    /** Makes the next reply current. */
-    void catchUp() {
-        sentinel.announceMoves();
-    }
-
-    /** Runs the command SENTINEL. */
-    void sentinel(Request request, ReplyWriter reply) {
+    /** Runs the command SENTINEL, except FAILOVER. Valkey has second names for some subcommands. */
+    void sentinel(Request request, Outlook now, ReplyWriter reply) {
         String subcommand = request.toText(1).toLowerCase(Locale.ROOT);
         int words = switch (subcommand) {
-            case "masters", "myid", "help" -> 2;
-            case "get-master-addr-by-name", "master", "replicas", "slaves", "sentinels" -> 3;
+            case "masters", "primaries", "myid", "help" -> 2;
+            case "get-master-addr-by-name", "get-primary-addr-by-name", "master", "primary", "replicas", "slaves", "sentinels", "ckquorum" -> 3;
             default -> throw Errors.unknownSubcommand(request);
         };
         if (request.count() != words) {
             throw Errors.wrongArity("sentinel|" + subcommand);
         }
-        Map<String, Place> servers = sentinel.servers();
         switch (subcommand) {
-            case "masters" -> {
-                reply.array(servers.size());
-                servers.forEach((name, place) -> server(name, place, reply));
+            case "masters", "primaries" -> {
+                reply.array(now.servers().size());
+                now.servers().forEach((name, place) -> server(name, place, now, reply));
             }
-            case "myid" -> reply.bulk(sentinel.view().myself().id().hex());
+            case "myid" -> reply.bulk(now.view().myself().id().hex());
             case "help" -> {
                 reply.array(HELP.size());
                 HELP.forEach(reply::status);
             }
-            default -> ofServer(subcommand, request.toText(2), reply);
+            case "get-master-addr-by-name", "get-primary-addr-by-name" -> address(now.servers().get(request.toText(2)), reply);
+            default -> ofServer(subcommand, request.toText(2), now, reply);
         }
     }
 
-    private void ofServer(String subcommand, String name, ReplyWriter reply) {
-        Place place = sentinel.servers().get(name);
-        if (subcommand.equals("get-master-addr-by-name")) {
-            if (place == null) {
-                reply.nullArray();
-            } else {
-                reply.array(2);
-                reply.bulk(host(place));
-                reply.bulkInteger(place.port(secured));
-            }
-        } else if (place == null) {
-            throw Errors.err("No such master with that name");
-        } else if (subcommand.equals("master")) {
-            server(name, place, reply);
+    private void address(@Nullable Place place, ReplyWriter reply) {
+        if (place == null) {
+            reply.nullArray();
         } else {
-            List<Place> others = subcommand.equals("sentinels") ? sentinel.sentinels() : List.of();
-            reply.array(others.size());
-            others.forEach(other -> instance(
-                    other.node().id().hex(), other, flags("sentinel", other), reply,
-                    "last-hello-message", silentMs(other), "voted-leader", "?", "voted-leader-epoch", 0));
+            reply.array(2);
+            reply.bulk(host(place));
+            reply.bulkInteger(place.port(secured));
         }
     }
 
-    private void server(String name, Place place, ReplyWriter reply) {
+    private void ofServer(String subcommand, String name, Outlook now, ReplyWriter reply) {
+        Place place = now.servers().get(name);
+        if (place == null) {
+            throw NO_SERVER;
+        }
+        switch (subcommand) {
+            case "master", "primary" -> server(name, place, now, reply);
+            case "ckquorum" -> checkQuorum(now, reply);
+            case "sentinels" -> {
+                reply.array(now.sentinels().size());
+                now.sentinels().forEach(other -> instance(
+                        other.node().id().hex(), other, Outlook.isSilent(other.node()) ? "s_down,sentinel" : "sentinel", reply,
+                        "last-hello-message", silentMs(other), "voted-leader", "?", "voted-leader-epoch", 0));
+            }
+            default -> reply.array(0);
+        }
+    }
+
+    /** The primaries of the cluster vote, whether they answer as Sentinels or not. */
+    private static void checkQuorum(Outlook now, ReplyWriter reply) {
+        String usable = (1 + now.sentinels().stream().filter(other -> !Outlook.isSilent(other.node())).count()) + " usable Sentinels. ";
+        if (now.hasQuorum()) {
+            reply.status("OK " + usable + "Quorum and failover authorization can be reached");
+        } else {
+            reply.error("NOQUORUM " + usable + "Not enough available Sentinels to reach the specified quorum for this master."
+                    + " Not enough available Sentinels to reach the majority and authorize a failover");
+        }
+    }
+
+    /** Begins SENTINEL FAILOVER. See {@link Failovers#order}. */
+    void failover(Request request, Outlook now, Consumer<String> done) {
+        if (request.count() != 3 && request.count() != 4) {
+            throw Errors.wrongArity("sentinel|failover");
+        }
+        NodeView owner = now.owners().get(request.toText(2));
+        if (owner == null) {
+            throw NO_SERVER;
+        }
+        if (request.count() == 4 && !request.is(3, "COORDINATED")) {
+            throw Errors.err("Unknown failover option specified");
+        }
+        failovers.order(now.view(), owner, done);
+    }
+
+    private void server(String name, Place place, Outlook now, ReplyWriter reply) {
+        String flags = (now.isDown(place) ? "s_down," : "") + (Outlook.hasFailed(place) ? "o_down," : "") + "master";
         instance(
-                name, place, flags("master", place), reply, "info-refresh", silentMs(place), "role-reported", "master",
+                name, place, flags, reply, "info-refresh", silentMs(place), "role-reported", "master",
                 "role-reported-time", silentMs(place), "config-epoch", place.node().configEpoch(), "num-slaves", 0,
-                "num-other-sentinels", sentinel.sentinels().size(), "quorum", sentinel.view().size() / 2 + 1,
+                "num-other-sentinels", now.sentinels().size(), "quorum", now.quorum(),
                 "failover-timeout", 2 * nodeTimeoutMs(), "parallel-syncs", 1);
     }
 
@@ -117,12 +149,6 @@ final class SentinelReplies {
         fields.addAll(List.of(further));
         reply.map(fields.size() / 2);
         fields.forEach(field -> reply.bulk(field.toString()));
-    }
-
-    private static String flags(String role, Place place) {
-        NodeView seen = place.node();
-        return (seen.is(NodeFlag.PFAIL) || seen.is(NodeFlag.FAIL) ? "s_down," : "")
-                + (seen.is(NodeFlag.FAIL) && role.equals("master") ? "o_down," : "") + role;
     }
 
     private long silentMs(Place place) {
@@ -138,27 +164,28 @@ final class SentinelReplies {
     }
 
     /** Runs ROLE. */
-    void role(ReplyWriter reply) {
+    void role(Outlook now, ReplyWriter reply) {
         reply.array(2);
         reply.bulk("sentinel");
-        reply.array(sentinel.servers().size());
-        sentinel.servers().keySet().forEach(reply::bulk);
+        reply.array(now.servers().size());
+        now.servers().keySet().forEach(reply::bulk);
     }
 
     /** Runs INFO. */
-    void info(Request request, ReplyWriter reply) {
+    void info(Request request, Outlook now, ReplyWriter reply) {
         List<String> sections = new ArrayList<>();
         if (asksFor(request, "SERVER")) {
             sections.add("# Server\r\nredis_version:" + Version.REDIS + "\r\nredis_mode:sentinel\r\nrun_id:"
-                    + sentinel.view().myself().id().hex() + "\r\ntcp_port:" + client.localAddress().getPort() + "\r\n");
+                    + now.view().myself().id().hex() + "\r\ntcp_port:" + client.localAddress().getPort() + "\r\n");
         }
         if (asksFor(request, "SENTINEL")) {
-            StringBuilder text = new StringBuilder("# Sentinel\r\nsentinel_masters:" + sentinel.servers().size() + "\r\nsentinel_tilt:0\r\n");
+            StringBuilder text = new StringBuilder("# Sentinel\r\nsentinel_masters:" + now.servers().size() + "\r\nsentinel_tilt:0\r\n");
             int number = 0;
-            for (Map.Entry<String, Place> server : sentinel.servers().entrySet()) {
+            for (Map.Entry<String, Place> server : now.servers().entrySet()) {
                 Place place = server.getValue();
-                text.append("master" + number++ + ":name=" + server.getKey() + ",status=" + (place.node().is(NodeFlag.FAIL) ? "odown" : "ok")
-                        + ",address=" + host(place) + ":" + place.port(secured) + ",slaves=0,sentinels=" + (sentinel.sentinels().size() + 1)
+                String status = Outlook.hasFailed(place) ? "odown" : now.isDown(place) ? "sdown" : "ok";
+                text.append("master" + number++ + ":name=" + server.getKey() + ",status=" + status
+                        + ",address=" + host(place) + ":" + place.port(secured) + ",slaves=0,sentinels=" + (now.sentinels().size() + 1)
                         + "\r\n");
             }
             sections.add(text.toString());
@@ -171,7 +198,7 @@ final class SentinelReplies {
                 i -> request.is(i, section) || request.is(i, "ALL") || request.is(i, "DEFAULT") || request.is(i, "EVERYTHING"));
     }
 
-    /** A place as {@code +switch-master} names it. */
+    /** A place as events name it. */
     String address(Place place) {
         return host(place) + " " + place.port(secured);
     }

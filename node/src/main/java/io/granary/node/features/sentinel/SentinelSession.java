@@ -1,10 +1,12 @@
 package io.granary.node.features.sentinel;
 
 import io.granary.node.acl.AclLog;
-import io.granary.node.acl.Denial;
 import io.granary.node.acl.User;
 import io.granary.node.acl.Users;
-import io.granary.node.system.Version;
+import io.granary.node.commands.Authentication;
+import io.granary.node.commands.Authentication.Attempt;
+import io.granary.node.commands.Authentication.Credentials;
+import io.granary.node.commands.Hello;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
@@ -23,7 +25,10 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One client of the Sentinel: its requests, its login and its protocol. Every user who can log in may ask for addresses. */
@@ -35,6 +40,8 @@ final class SentinelSession extends SimpleChannelInboundHandler<ByteBuf> {
     private final SentinelPort.Services node;
     private final SentinelReplies replies;
     private final Users users;
+    private final Authentication authentication;
+    private final Supplier<Outlook> outlook;
     private final long id;
     private final Subscriptions subscriptions = new Subscriptions();
     /** The bytes that have not run yet. The decoder needs native memory. */
@@ -44,12 +51,17 @@ final class SentinelSession extends SimpleChannelInboundHandler<ByteBuf> {
     private boolean resp3;
     private boolean running;
     private boolean ended;
+    /** Whether another thread works on the reply to the last request. */
+    private boolean waiting;
 
-    SentinelSession(SocketChannel client, SentinelPort.Services node, SentinelReplies replies) {
+    /** @param outlook publishes what has changed, and returns the present state */
+    SentinelSession(SocketChannel client, SentinelPort.Services node, Users users, Supplier<Outlook> outlook, SentinelReplies replies) {
         this.client = client;
         this.node = node;
         this.replies = replies;
-        users = node.registry().users();
+        this.users = users;
+        this.outlook = outlook;
+        authentication = new Authentication(users, node.outdated());
         id = node.registry().nextId();
         user = users.openToAll() ? users.defaultUser() : null;
         input = client.alloc().directBuffer(0);
@@ -91,10 +103,10 @@ final class SentinelSession extends SimpleChannelInboundHandler<ByteBuf> {
             return;
         }
         running = true;
-        while (!ended && client.isWritable() && input.isReadable() && runRequest()) {
+        while (!ended && !waiting && client.isWritable() && input.isReadable() && runRequest()) {
             input.discardSomeReadBytes();
         }
-        client.config().setAutoRead(client.isWritable());
+        client.config().setAutoRead(client.isWritable() && !waiting);
         running = false;
     }
 
@@ -113,8 +125,11 @@ final class SentinelSession extends SimpleChannelInboundHandler<ByteBuf> {
             }
         } else {
             if (result == RequestDecoder.Result.COMPLETE) {
-                replies.catchUp();
-                send(reply -> run(request, reply));
+                Outlook now = outlook.get();
+                if (!client.isOpen()) {
+                    return false;
+                }
+                send(reply -> run(request, now, reply));
             }
             input.skipBytes(decoder.consumed());
         }
@@ -142,16 +157,19 @@ final class SentinelSession extends SimpleChannelInboundHandler<ByteBuf> {
         client.flush();
     }
 
-    /** Publishes {@code +switch-master}, unless both places have the same address for this client. */
-    void moved(String name, Place from, Place to) {
-        if (subscriptions.count() == 0 || !client.isOpen() || replies.address(from).equals(replies.address(to))) {
+    void publish(List<Announcements.Change> changes) {
+        if (subscriptions.count() == 0 || !client.isOpen()) {
             return;
         }
         if (!client.isWritable() || user != null && user.deleted()) {
-            client.close();
+            close();
         } else {
-            send(reply -> subscriptions.switched(name + " " + replies.address(from) + " " + replies.address(to), reply));
+            send(reply -> changes.forEach(change -> change.events(replies::address).forEach(event -> subscriptions.publish(event, reply))));
         }
+    }
+
+    void close() {
+        client.close();
     }
 
     // ---- commands ----
@@ -159,28 +177,29 @@ final class SentinelSession extends SimpleChannelInboundHandler<ByteBuf> {
     /** @param least the number of words, with the name of the command */
     private record Command(int least, int most, Runnable body) {}
 
-    private void run(Request request, ReplyWriter reply) {
+    private void run(Request request, Outlook now, ReplyWriter reply) {
         String name = request.toText(0).toLowerCase(Locale.ROOT);
         int any = Integer.MAX_VALUE;
         Command command = switch (name) {
-            case "sentinel" -> new Command(2, any, () -> replies.sentinel(request, reply));
-            case "role" -> new Command(1, 1, () -> replies.role(reply));
-            case "info" -> new Command(1, any, () -> replies.info(request, reply));
+            case "sentinel" -> new Command(2, any, () -> sentinel(request, now, reply));
+            case "role" -> new Command(1, 1, () -> replies.role(now, reply));
+            case "info" -> new Command(1, any, () -> replies.info(request, now, reply));
             case "subscribe", "psubscribe" -> new Command(2, any, () -> subscriptions.add(name, request, reply));
             case "unsubscribe", "punsubscribe" -> new Command(1, any, () -> subscriptions.remove(name, request, reply));
             case "ping" -> new Command(1, 2, () -> ping(request, reply));
             case "auth" -> new Command(2, any, () -> auth(request, reply));
             case "hello" -> new Command(1, any, () -> hello(request, reply));
             case "client" -> new Command(2, any, () -> client(request, reply));
+            case "quit" -> new Command(1, any, () -> quit(reply));
             default -> throw Errors.unknownCommand(request);
         };
         if (request.count() < command.least() || request.count() > command.most()) {
             throw Errors.wrongArity(name);
         }
-        if (user == null && !name.equals("auth") && !name.equals("hello")) {
+        if (user == null && !name.equals("auth") && !name.equals("hello") && !name.equals("quit")) {
             throw Errors.NO_AUTH;
         }
-        if (onlyListens() && !name.endsWith("subscribe") && !name.equals("ping")) {
+        if (onlyListens() && !name.endsWith("subscribe") && !name.equals("ping") && !name.equals("quit")) {
             throw Errors.err(
                     "Can't execute '" + name + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
         }
@@ -189,6 +208,38 @@ final class SentinelSession extends SimpleChannelInboundHandler<ByteBuf> {
 
     private boolean onlyListens() {
         return !resp3 && subscriptions.count() > 0;
+    }
+
+    private void sentinel(Request request, Outlook now, ReplyWriter reply) {
+        if (!request.is(1, "FAILOVER")) {
+            replies.sentinel(request, now, reply);
+            return;
+        }
+        // the order reaches the replica with the rights of masteruser
+        User asking = Objects.requireNonNull(user);
+        if (!users.mayRun(asking, "cluster|failover")) {
+            throw new CommandException("NOPERM User " + asking.name() + " has no permissions to run the 'cluster|failover' command");
+        }
+        replies.failover(request, now, this::ordered);
+        waiting = true;
+    }
+
+    /** Answers SENTINEL FAILOVER, and continues with the next request. From any thread. */
+    private void ordered(String error) {
+        try {
+            client.eventLoop().execute(() -> {
+                send(error.isEmpty() ? ReplyWriter::ok : reply -> reply.error(error));
+                waiting = false;
+                runRequests();
+            });
+        } catch (RejectedExecutionException _) {
+            // the port is closed, and so is the connection
+        }
+    }
+
+    private void quit(ReplyWriter reply) {
+        reply.ok();
+        ended = true;
     }
 
     private void ping(Request request, ReplyWriter reply) {
@@ -215,54 +266,30 @@ final class SentinelSession extends SimpleChannelInboundHandler<ByteBuf> {
     }
 
     private void auth(Request request, ReplyWriter reply) {
-        if (request.count() > 3) {
-            throw Errors.SYNTAX;
-        }
-        if (request.count() == 2 && users.defaultUser().rules().nopass()) {
-            throw Errors.err("AUTH <password> called without any password configured for the default user. Are you sure your"
-                    + " configuration is correct?");
-        }
-        logIn(request, request.count() == 2 ? Users.DEFAULT : request.toText(1), request.toBytes(request.count() - 1));
+        logIn(request, authentication.ofAuth(request));
         reply.ok();
     }
 
-    private void logIn(Request request, String name, byte[] password) {
-        User named = users.find(name);
-        if (named == null || !named.rules().accepts(password)) {
-            String addresses = "id=" + id + " addr=" + NetUtil.toSocketAddressString(client.remoteAddress()) + " laddr="
-                    + NetUtil.toSocketAddressString(client.localAddress());
-            users.log().add(
-                    new AclLog.Event(Denial.Reason.AUTH, AclLog.Context.TOPLEVEL, request.toText(0), name), addresses, node.clock().unixMs());
-            throw new CommandException("WRONGPASS invalid username-password pair or user is disabled.");
-        }
-        user = named;
+    private void logIn(Request request, Credentials login) {
+        user = authentication.verify(login, new Attempt(request.toText(0), AclLog.Context.TOPLEVEL, this::describe, node.clock().unixMs()));
+    }
+
+    private String describe() {
+        return "id=" + id + " addr=" + NetUtil.toSocketAddressString(client.remoteAddress()) + " laddr="
+                + NetUtil.toSocketAddressString(client.localAddress());
     }
 
     private void hello(Request request, ReplyWriter reply) {
-        String version = request.count() > 1 ? request.toText(1) : resp3 ? "3" : "2";
-        if (!version.equals("2") && !version.equals("3")) {
-            throw version.matches("-?\\d{1,18}") ? new CommandException("NOPROTO unsupported protocol version")
-                    : Errors.err("Protocol version is not an integer or out of range");
-        }
-        for (int i = 2; i < request.count(); i += 2) {
-            if (request.is(i, "AUTH") && i + 2 < request.count()) {
-                logIn(request, request.toText(++i), request.toBytes(i + 1));
-            } else if (!request.is(i, "SETNAME") || i + 1 == request.count()) {
-                throw Errors.err("Syntax error in HELLO option '" + request.toText(i) + "'");
-            }
+        Hello hello = Hello.of(request, resp3);
+        if (hello.login() != null) {
+            logIn(request, hello.login());
         }
         if (user == null) {
-            throw new CommandException("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH"
-                    + " <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time");
+            throw Hello.NO_AUTH;
         }
-        resp3 = version.equals("3");
-        reply.resp3(resp3);
-        reply.map(6);
-        List.of("server", "redis", "version", Version.REDIS, "proto").forEach(reply::bulk);
-        reply.integer(resp3 ? 3 : 2);
-        reply.bulk("id");
-        reply.integer(id);
-        List.of("mode", "sentinel", "modules").forEach(reply::bulk);
+        resp3 = hello.resp3();
+        hello.answer(reply, id, "sentinel", 1);
+        reply.bulk("modules");
         reply.array(0);
     }
 }

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 /** The channels and patterns of one client of the Sentinel. */
 final class Subscriptions {
 
-    private static final String SWITCH = "+switch-master";
     /** A Sentinel has about forty channels, with short names. */
     private static final int NAMES_MAX = 64;
     private static final int NAME_BYTES_MAX = 64;
@@ -70,13 +69,13 @@ final class Subscriptions {
         reply.integer(count());
     }
 
-    /** Writes the messages that tell the client of a new address. */
-    void switched(String message, ReplyWriter reply) {
-        if (channels.contains(SWITCH)) {
-            push(reply, "message", SWITCH, message);
+    /** Writes the messages that tell the client of an event. */
+    void publish(Announcements.Event event, ReplyWriter reply) {
+        if (channels.contains(event.channel())) {
+            push(reply, "message", event.channel(), event.message());
         }
-        patterns.stream().filter(pattern -> Glob.of(pattern, false).matches(SWITCH))
-                .forEach(pattern -> push(reply, "pmessage", pattern, SWITCH, message));
+        patterns.stream().filter(pattern -> Glob.of(pattern, false).matches(event.channel()))
+                .forEach(pattern -> push(reply, "pmessage", pattern, event.channel(), event.message()));
     }
 
     private static void push(ReplyWriter reply, String... words) {

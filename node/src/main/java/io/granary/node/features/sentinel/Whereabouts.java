@@ -1,6 +1,7 @@
 package io.granary.node.features.sentinel;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.config.Configuration;
@@ -8,8 +9,13 @@ import io.granary.node.config.SentinelNames;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.ProblemReport;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
+import io.granary.resp.ReplyWriter;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.io.IOException;
@@ -18,13 +24,14 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The places of the standalone servers and of the other Sentinels. The bus does not carry these ports, so this node asks the other nodes
  * for them in turn, about one each second. A node that is new or has come back is asked at once. Until it has answered, it is assumed to
- * have the ports of this node. Only the thread of the Sentinel calls this class.
+ * have the ports of this node. Only the thread of the Sentinel calls this class, unless a method says otherwise.
  */
 final class Whereabouts {
 
@@ -34,14 +41,15 @@ final class Whereabouts {
     private final Configuration configuration;
     private final Clock clock;
     private final NodeLog log;
-    private final Map<NodeId, Peer> peers = new HashMap<>();
+    private final Map<NodeId, Peer> peers = new ConcurrentHashMap<>();
 
     /** What this node knows of another one. The thread that asks it writes the fields while {@link #asking} is set. */
     private static final class Peer {
         private volatile @Nullable Map<String, String> ports;
         private volatile boolean asking;
         private @Nullable Long dueNanos;
-        private String refusal = "";
+        /** Not null while the node has only refused to tell its ports. */
+        private volatile @Nullable Problem problem;
     }
 
     Whereabouts(NodeConnector nodes, Configuration configuration, Clock clock, NodeLog log) {
@@ -51,28 +59,44 @@ final class Whereabouts {
         this.log = log;
     }
 
+    /** Answers CLUSTER PORTS of another node, in the format of CONFIG GET. From any thread. */
+    void tell(ReplyWriter reply) {
+        reply.map(PORTS.size());
+        for (String directive : PORTS) {
+            reply.bulk(directive);
+            reply.bulk(String.valueOf(configuration.rawValue(directive)));
+        }
+    }
+
     /**
-     * The servers for which this node has a port, by their names. This node stands in for an owner without a port, because it passes its
-     * clients on. A node that knows no owner, such as one that has left the cluster, leaves the server out: clients then ask another node.
+     * Has the servers for which this node has a port and knows an owner. This node stands in for an owner whose port or address is unknown,
+     * because it passes its clients on.
      */
-    Map<String, Place> servers(ClusterView view) {
+    Outlook outlook(ClusterView view) {
         List<String> names = SentinelNames.of(configuration.text("sentinel-names").value());
         Map<String, Place> servers = new LinkedHashMap<>();
+        Map<String, NodeView> owners = new HashMap<>();
         for (int server = 0; server < names.size(); server++) {
             Place here = place(view.myself(), "standalone", server);
             NodeView owner = view.owner(StandaloneDatabases.slotOfServer(server));
             if (here.isOpen() && owner != null) {
                 Place there = place(owner, "standalone", server);
-                servers.put(names.get(server), there.isOpen() ? there : here);
+                servers.put(names.get(server), isUsable(there) ? there : here);
+                owners.put(names.get(server), owner);
             }
         }
-        return servers;
+        return new Outlook(view, servers, owners, sentinels(view));
     }
 
     /** The other nodes that have said that they answer as Sentinels. */
-    List<Place> sentinels(ClusterView view) {
-        return view.nodes().stream().filter(node -> portsOf(node) != null).map(node -> place(node, "sentinel", 0)).filter(Place::isOpen)
+    private List<Place> sentinels(ClusterView view) {
+        return view.nodes().stream().filter(node -> portsOf(node) != null).map(node -> place(node, "sentinel", 0)).filter(this::isUsable)
                 .toList();
+    }
+
+    /** A client cannot check the ID of a node. So it must not be sent to an address that another node has taken. */
+    private boolean isUsable(Place place) {
+        return place.isOpen() && !place.node().is(NodeFlag.NOADDR) && !nodes.takenAddresses().includes(place.node());
     }
 
     private Place place(NodeView node, String kind, int index) {
@@ -94,7 +118,7 @@ final class Whereabouts {
     void refresh(ClusterView view) {
         peers.keySet().removeIf(id -> view.node(id) == null);
         for (NodeView node : view.nodes()) {
-            if (!node.id().equals(view.myself().id())) {
+            if (!node.id().equals(view.myself().id()) && !node.is(NodeFlag.HANDSHAKE)) {
                 refresh(node, peers.computeIfAbsent(node.id(), _ -> new Peer()), view.nodes().size());
             }
         }
@@ -117,16 +141,16 @@ final class Whereabouts {
 
     /** Returns whether the node has answered. */
     private boolean ask(NodeView node, Peer peer) {
-        List<String> request = new ArrayList<>(List.of("CONFIG", "GET"));
-        request.addAll(PORTS);
         try (NodeConnection connection = nodes.open(node)) {
-            Frame reply = connection.ask(RequestEncoder.encode(request.toArray(String[]::new)));
-            if (reply instanceof Frame.Array(List<Frame> pairs)) {
+            Frame reply = connection.ask(RequestEncoder.encode("CLUSTER", "PORTS"));
+            Frame told = reply.isError() ? askOlderServer(connection) : reply;
+            if (told instanceof Frame.Array(List<Frame> pairs)) {
                 Map<String, String> ports = new HashMap<>();
                 for (int i = 0; i + 1 < pairs.size(); i += 2) {
                     ports.put(pairs.get(i).text(), pairs.get(i + 1).text());
                 }
                 peer.ports = ports;
+                peer.problem = null;
             } else {
                 refused(node, peer, reply.text());
             }
@@ -139,10 +163,31 @@ final class Whereabouts {
         return true;
     }
 
+    /** Granary 0.2.0, Redis and Valkey do not have CLUSTER PORTS. */
+    private static Frame askOlderServer(NodeConnection connection) throws IOException {
+        List<String> request = new ArrayList<>(List.of("CONFIG", "GET"));
+        request.addAll(PORTS);
+        return connection.ask(RequestEncoder.encode(request.toArray(String[]::new)));
+    }
+
+    /** Ports that the node has told before stay valid. */
     private void refused(NodeView node, Peer peer, String reason) {
-        if (!reason.equals(peer.refusal)) {
-            peer.refusal = reason;
-            log.warning("The Sentinel cannot learn the ports of " + node.address() + " with CONFIG GET: " + reason);
+        if (peer.ports == null) {
+            log.warning("The Sentinel cannot learn the ports of " + node.address() + ": " + reason);
+            peer.problem = Problem.of(ProblemCode.SENTINEL_PORTS, Effect.AT_RISK,
+                    "cannot send the clients of its Sentinel port to " + node.address() + ", which does not tell its ports (" + reason + ")")
+                    .with(List.of(node.address()));
+            peer.ports = Map.of();
+        }
+    }
+
+    /** From any thread. */
+    void report(ProblemReport report) {
+        for (Peer peer : peers.values()) {
+            Problem problem = peer.problem;
+            if (problem != null) {
+                report.add(problem);
+            }
         }
     }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.standalone.ClientProgram;
 import io.granary.node.standalone.OwnerChanges;
@@ -12,15 +13,22 @@ import io.granary.slots.tier.Programs;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.codec.StringCodec;
+import io.lettuce.core.masterreplica.MasterReplica;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,11 +40,13 @@ import redis.clients.jedis.RedisSentinelClient;
 class SentinelClientsTest {
 
     private static final String PYTHON = "/usr/bin/python3";
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int SIDEKIQ_DATABASE = 4;
     private static final String REQUESTS = """
             SENTINEL MASTERS;SENTINEL MASTER mymaster;SENTINEL SENTINELS mymaster;SENTINEL REPLICAS mymaster;SENTINEL SLAVES mymaster
             SENTINEL GET-MASTER-ADDR-BY-NAME mymaster;sentinel get-master-addr-by-name MYMASTER;SENTINEL MASTER x;SENTINEL SENTINELS x
             SENTINEL;SENTINEL MASTER;SENTINEL MASTERS x;SENTINEL x;ROLE;ROLE x;INFO replication;GET key;SELECT 0
+            SENTINEL CKQUORUM mymaster;SENTINEL CKQUORUM x;SENTINEL CKQUORUM;SENTINEL FAILOVER mymaster;SENTINEL FAILOVER x;SENTINEL FAILOVER
             PING;PING a;PING a b;AUTH x;AUTH a b;AUTH a b c;AUTH default x;CLIENT;CLIENT x;CLIENT SETNAME a;CLIENT SETINFO LIB-NAME a
             HELLO;HELLO 4;HELLO x;HELLO 3 x;HELLO 3 SETNAME;HELLO 3 AUTH a b;HELLO 2 AUTH default x SETNAME a
             SUBSCRIBE a;PSUBSCRIBE *;SUBSCRIBE a;PING;PING a;ROLE;UNSUBSCRIBE;UNSUBSCRIBE;PUNSUBSCRIBE x;PUNSUBSCRIBE *;ROLE;SUBSCRIBE
@@ -45,20 +55,26 @@ class SentinelClientsTest {
     private static final Pattern VARYING = Pattern.compile(
             "(\"(?:runid|flags|(?:last|link|info|down|config|failover)-[a-z-]+|role-reported-time|version|id)\"], [\\w=]+\\[)[^]]*");
 
+    /** The first Sentinel of each client is a node that has not joined. The second one is never the owner, and so never silent. */
     @Test
     void clientsFollowTheOwnerAndNoJobIsLost() throws IOException {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-write-quorum", "majority")) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-write-quorum", "majority");
+                EmbeddedCluster outside = EmbeddedCluster.unformed(1)) {
             Sentinels sentinels = Sentinels.open(cluster);
             OwnerChanges changes = new OwnerChanges(cluster);
-            String ports = sentinels.ports().values().stream().map(String::valueOf).collect(Collectors.joining(","));
-            RedisURI.Builder uri = RedisURI.builder().withSentinelMasterId("mymaster");
-            sentinels.ports().values().forEach(port -> uri.withSentinel("127.0.0.1", port));
+            List<Integer> order = Stream.of(
+                    Sentinels.open(outside).ports().values(), List.of(sentinels.ports().get(cluster.node(2))), sentinels.ports().values())
+                    .flatMap(Collection::stream).distinct().toList();
+            String ports = order.stream().map(String::valueOf).collect(Collectors.joining(","));
+            RedisURI.Builder uri = RedisURI.builder().withSentinelMasterId("mymaster").withTimeout(Duration.ofSeconds(2));
+            order.forEach(port -> uri.withSentinel("127.0.0.1", port));
             // by the list that keeps their jobs
             Map<String, ClientProgram> programs = new LinkedHashMap<>();
             try (RedisClient client = RedisClient.create(uri.build());
                     StatefulRedisConnection<String, String> lettuce = client.connect();
+                    StatefulRedisConnection<String, String> listening = MasterReplica.connect(client, StringCodec.UTF8, uri.build());
                     RedisSentinelClient jedis = RedisSentinelClient.builder().masterName("mymaster").sentinels(
-                            sentinels.ports().values().stream().map(port -> new HostAndPort("127.0.0.1", port)).collect(Collectors.toSet()))
+                            order.stream().map(port -> new HostAndPort("127.0.0.1", port)).collect(Collectors.toCollection(LinkedHashSet::new)))
                             .build()) {
                 programs.put("redis-py", new ClientProgram(
                         Programs.installed("redis-py/bin/python").toString(), "sentinel-jobs.py", "redis-py", ports));
@@ -67,12 +83,23 @@ class SentinelClientsTest {
                 programs.put("ioredis", new ClientProgram(
                         Programs.find("node").toString(), "ioredis-sentinel.js", Programs.installed("ioredis/node_modules/ioredis").toString(),
                         ports));
-                for (Runnable change : List.<Runnable>of(() -> { }, changes::failOver, changes::kill)) {
-                    change.run();
+                programs.put("node-redis", new ClientProgram(
+                        Programs.find("node").toString(), "node-redis-sentinel.js", Programs.installed("node-redis/node_modules/redis").toString(),
+                        ports));
+                programs.put("predis", new ClientProgram(Programs.find("php").toString(), "predis-sentinel.php", ports));
+                Consumer<EmbeddedNode> allWork = owner -> {
                     programs.values().forEach(ClientProgram::awaitMoreUnits);
-                    await().ignoreExceptions().until(() -> lettuce.sync().set("lettuce", "1").equals("OK"));
-                    await().ignoreExceptions().until(() -> jedis.set("jedis", "1").equals("OK"));
-                    await().until(() -> jedis.getCurrentMaster().getPort() == sentinels.standalone().get(changes.owner()));
+                    await().atMost(TIMEOUT).ignoreExceptions().until(() -> listening.sync().set("lettuce", "1").equals("OK"));
+                    await().atMost(TIMEOUT).ignoreExceptions().until(() -> jedis.set("jedis", "1").equals("OK"));
+                    await().atMost(TIMEOUT).until(() -> jedis.getCurrentMaster().getPort() == sentinels.standalone().get(owner));
+                };
+                // a plain connection of Lettuce listens to no Sentinel, so it notices only the end of its socket
+                for (Runnable change : List.<Runnable>of(() -> { }, changes::failOver, () -> changes.silence(allWork), changes::kill)) {
+                    // a replica that was silent can be elected only when it counts for the quorum again
+                    await().atMost(TIMEOUT).until(() -> replies(changes.owner().port(), "INFO replication").contains("write_quorum_replicas:1"));
+                    change.run();
+                    allWork.accept(changes.owner());
+                    await().atMost(TIMEOUT).ignoreExceptions().until(() -> lettuce.sync().set("lettuce", "1").equals("OK"));
                 }
                 programs.forEach((list, program) -> requireJobs(sentinels.standalone().get(changes.owner()), list, program.done()));
             } finally {

@@ -21,7 +21,9 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 class SentinelPortTest {
 
     private static final String[] ADDRESS = {"SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"};
+    private static final String[] QUORUM = {"SENTINEL", "CKQUORUM", "mymaster"};
+    private static final String[] FAILOVER = {"SENTINEL", "FAILOVER", "mymaster"};
 
     /** The texts in a reply, however they are nested. */
     private static List<String> words(Frame reply) {
@@ -59,16 +63,15 @@ class SentinelPortTest {
             int port = sentinels.ports().get(cluster.node(2));
             awaitOwner(sentinels, changes.owner());
             try (Wire channel = Wire.to(port); Wire pattern = Wire.to(port)) {
-                channel.request("SUBSCRIBE", "+switch-master", "+sdown").frame();
-                channel.frame();
+                channel.request("SUBSCRIBE", "+switch-master").frame();
                 pattern.request("HELLO", "3").frame();
-                pattern.request("PSUBSCRIBE", "*").frame();
+                pattern.request("PSUBSCRIBE", "*-master").frame();
                 for (Runnable change : List.<Runnable>of(() -> changes.move(cluster.node(1)), changes::failOver, changes::kill)) {
                     int before = sentinels.standalone().get(changes.owner());
                     change.run();
                     String message = "mymaster 127.0.0.1 " + before + " 127.0.0.1 " + sentinels.standalone().get(changes.owner());
                     assertThat(words(channel.frame())).containsExactly("message", "+switch-master", message);
-                    assertThat(words(pattern.frame())).containsExactly("pmessage", "*", "+switch-master", message);
+                    assertThat(words(pattern.frame())).containsExactly("pmessage", "*-master", "+switch-master", message);
                     awaitOwner(sentinels, changes.owner());
                 }
             }
@@ -80,6 +83,172 @@ class SentinelPortTest {
             });
             assertThat(others).containsOnlyOnce("s_down,sentinel");
             assertThat(others).doesNotContain(cluster.node(2).id().hex());
+        }
+    }
+
+    /** The events up to the first one that begins with a text, each as its channel and its message. */
+    private static List<String> eventsUntil(Wire subscriber, String last) {
+        List<String> events = new ArrayList<>();
+        while (events.isEmpty() || !events.getLast().startsWith(last)) {
+            events.add(String.join(" ", words(subscriber.frame()).subList(2, 4)));
+        }
+        return events;
+    }
+
+    @Simulated
+    void aSilentOwnerCausesTheEventsOfARealSentinel() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
+            Sentinels sentinels = Sentinels.open(cluster);
+            OwnerChanges changes = new OwnerChanges(cluster);
+            EmbeddedNode old = changes.owner();
+            awaitOwner(sentinels, old);
+            String from = "127.0.0.1 " + sentinels.standalone().get(old);
+            String to = "127.0.0.1 " + sentinels.standalone().get(changes.syncedReplica());
+            String sentinel = "sentinel " + old.id().hex() + " 127.0.0.1 " + sentinels.ports().get(old) + " @ mymaster ";
+            try (Wire subscriber = Wire.to(sentinels.ports().get(cluster.node(2)))) {
+                subscriber.request("PSUBSCRIBE", "*").frame();
+                changes.silence(_ -> assertThat(eventsUntil(subscriber, "+slave"))
+                        .containsSubsequence("+sdown master mymaster " + from, "+odown master mymaster " + from + " #quorum 2/2")
+                        .endsWith("+switch-master mymaster " + from + " " + to,
+                                "+slave slave " + from.replace(' ', ':') + " " + from + " @ mymaster " + to));
+                assertThat(eventsUntil(subscriber, "-sdown")).endsWith("-sdown " + sentinel + to);
+
+                int moved = StandalonePorts.open(old, "sentinel-port");
+                assertThat(eventsUntil(subscriber, "+sentinel"))
+                        .containsExactly("+sentinel sentinel " + old.id().hex() + " 127.0.0.1 " + moved + " @ mymaster " + to);
+            }
+        }
+    }
+
+    @Simulated
+    void anOwnerWithoutAReplicaGoesDownAndComesBack() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(3, "--cluster-node-timeout", "1000")) {
+            Sentinels sentinels = Sentinels.open(cluster);
+            int port = sentinels.ports().get(cluster.node(2));
+            await().until(() -> ask(port, QUORUM).equals(List.of("OK 3 usable Sentinels. Quorum and failover authorization can be reached")));
+            assertThat(ask(port, FAILOVER)).containsExactly("NOGOODSLAVE No suitable replica to promote");
+            String master = "master mymaster 127.0.0.1 " + sentinels.standalone().get(cluster.node(0));
+            try (Wire subscriber = Wire.to(port)) {
+                subscriber.request("PSUBSCRIBE", "[-+][so]down").frame();
+                cluster.node(0).pause();
+                assertThat(eventsUntil(subscriber, "+odown")).startsWith("+sdown " + master).endsWith("+odown " + master + " #quorum 2/2");
+                assertThat(ask(port, QUORUM).getFirst()).startsWith("OK 2 usable");
+                cluster.node(0).resume();
+                assertThat(eventsUntil(subscriber, "-odown")).endsWith("-sdown " + master, "-odown " + master);
+            }
+
+            cluster.node(1).pause();
+            cluster.node(2).pause();
+            int alone = sentinels.ports().get(cluster.node(0));
+            await().until(() -> ask(alone, QUORUM).getFirst().startsWith("NOQUORUM 1 usable Sentinels. Not enough"));
+            assertThat(ask(alone, "SENTINEL", "PRIMARY", "mymaster")).containsSequence("flags", "s_down,master");
+        }
+    }
+
+    @Simulated
+    void anOperatorOrdersAFailoverAtAnyNode() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
+            Sentinels sentinels = Sentinels.open(cluster);
+            OwnerChanges changes = new OwnerChanges(cluster);
+            awaitOwner(sentinels, changes.owner());
+            // first the node that is the owner, then the same node as the replica, then as the owner again
+            EmbeddedNode asked = changes.owner();
+            for (int i = 0; i < 3; i++) {
+                EmbeddedNode next = changes.syncedReplica();
+                try (Wire operator = Wire.to(sentinels.ports().get(asked))) {
+                    operator.send("SENTINEL FAILOVER mymaster COORDINATED\r\nPING\r\nQUIT\r\nPING\r\n");
+                    assertThat(operator.rest()).isEqualTo("+OK\r\n+PONG\r\n+OK\r\n");
+                }
+                changes.awaitOwner(next);
+            }
+
+            int port = sentinels.ports().get(cluster.node(2));
+            assertThat(ask(port, "SENTINEL", "FAILOVER", "mymaster", "x")).containsExactly("ERR Unknown failover option specified");
+            ask(cluster.node(2).port(), "ACL", "SETUSER", "app", "on", ">secret", "+@read");
+            try (Wire app = Wire.to(port)) {
+                assertThat(app.ask("AUTH", "app", "secret")).isEqualTo("OK");
+                assertThat(app.ask(FAILOVER)).contains("NOPERM");
+            }
+
+            EmbeddedNode replica = changes.syncedReplica();
+            set(replica, "maxmemory", "1");
+            ask(changes.owner().port(), "SET", "{06S}key", "value");
+            await().until(() -> ask(changes.owner().port(), "PROBLEMS").contains("replica-small"));
+            assertThat(ask(port, FAILOVER).getFirst()).startsWith("NOGOODSLAVE").contains("maxmemory is too small");
+            set(replica, "maxmemory", "0");
+            await().until(() -> !ask(changes.owner().port(), "PROBLEMS").contains("replica-small"));
+
+            ask(replica.port(), "ACL", "SETUSER", "default", "-cluster|failover");
+            assertThat(ask(port, FAILOVER).getFirst()).startsWith("NOGOODSLAVE").contains(replica.port() + ": NOPERM");
+            replica.pause();
+            try (Wire first = Wire.to(port)) {
+                assertThat(first.request(FAILOVER).isSilent(100)).isTrue();
+                assertThat(ask(port, FAILOVER)).containsExactly("INPROG Failover already in progress");
+            }
+        }
+    }
+
+    @Simulated
+    void aNodeThatKnowsNoOwnerEndsTheConnections() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.unformed(1)) {
+            EmbeddedNode node = cluster.node(0);
+            int port = Sentinels.open(cluster).ports().get(node);
+            try (Wire client = Wire.to(port)) {
+                assertThat(client.rest()).isEmpty();
+            }
+            assertThat(ask(node.port(), "CLUSTER", "ADDSLOTS", "0")).containsExactly("OK");
+            await().until(() -> node.view().isMine(0));
+            try (Wire subscriber = Wire.to(port)) {
+                assertThat(words(subscriber.request("SUBSCRIBE", "+switch-master").frame())).startsWith("subscribe");
+                assertThat(ask(node.port(), "CLUSTER", "DELSLOTS", "0")).containsExactly("OK");
+                assertThat(subscriber.rest()).isEmpty();
+            }
+        }
+    }
+
+    @Simulated
+    void thePortHasNoPasswordOrItsOwn() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(1); Wire operator = Wire.to(cluster.node(0).port())) {
+            int port = Sentinels.open(cluster).ports().get(cluster.node(0));
+            assertThat(operator.ask("CONFIG", "SET", "requirepass", "data", "sentinel-auth", "no")).isEqualTo("OK");
+            assertThat(ask(port, "SENTINEL", "GET-PRIMARY-ADDR-BY-NAME", "mymaster")).startsWith("127.0.0.1");
+            assertThat(ask(port, "AUTH", "data").getFirst()).contains("without any password configured");
+
+            assertThat(operator.ask("CONFIG", "SET", "slowlog-log-slower-than", "0")).isEqualTo("OK");
+            assertThat(operator.ask("CONFIG", "SET", "sentinel-requirepass", "its-own")).isEqualTo("OK");
+            assertThat(operator.ask("SLOWLOG", "GET")).contains("sentinel-requirepass").doesNotContain("its-own");
+            assertThat(ask(cluster.node(0).port(), "AUTH", "its-own").getFirst()).startsWith("WRONGPASS");
+            assertThat(ask(port, "QUIT")).containsExactly("OK");
+            try (Wire client = Wire.to(port)) {
+                assertThat(client.ask("SENTINEL", "PRIMARIES")).contains("NOAUTH");
+                assertThat(client.ask("AUTH", "data")).contains("WRONGPASS");
+                assertThat(client.ask("AUTH", "its-own")).isEqualTo("OK");
+                assertThat(client.ask("SENTINEL", "PRIMARIES")).contains("mymaster");
+                assertThat(client.ask(FAILOVER)).contains("NOGOODSLAVE");
+            }
+        }
+    }
+
+    @Simulated
+    void nodesLearnTheirPortsWithEitherOfTwoCommands() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(4)) {
+            Map<EmbeddedNode, Integer> standalone = new HashMap<>();
+            cluster.nodes().forEach(node -> standalone.put(node, StandalonePorts.open(node)));
+            int withoutConfig = StandalonePorts.open(cluster.node(1), "sentinel-port");
+            int onlyConfig = StandalonePorts.open(cluster.node(2), "sentinel-port");
+            ask(cluster.node(0).port(), "ACL", "SETUSER", "default", "-config", "-cluster|ports");
+            ask(cluster.node(1).port(), "ACL", "SETUSER", "default", "-config");
+            ask(cluster.node(2).port(), "ACL", "SETUSER", "default", "-cluster|ports");
+            EmbeddedNode asking = cluster.node(3);
+            int port = StandalonePorts.open(asking, "sentinel-port");
+            await().untilAsserted(() -> assertThat(ask(port, "SENTINEL", "SENTINELS", "mymaster"))
+                    .contains(Integer.toString(withoutConfig), Integer.toString(onlyConfig)));
+
+            await().until(() -> ask(asking.port(), "PROBLEMS").contains("sentinel-ports"));
+            assertThat(ask(port, ADDRESS)).as("the node stands in for the owner").endsWith(standalone.get(asking).toString());
+            ask(cluster.node(0).port(), "ACL", "SETUSER", "default", "+cluster|ports");
+            await().until(() -> ask(port, ADDRESS).getLast().equals(standalone.get(cluster.node(0)).toString()));
+            assertThat(ask(asking.port(), "PROBLEMS")).doesNotContain("sentinel-ports");
         }
     }
 
@@ -152,11 +321,6 @@ class SentinelPortTest {
             List<String> subscribe = new ArrayList<>(Stream.iterate(0, i -> i + 1).limit(65).map(String::valueOf).toList());
             subscribe.addFirst("SUBSCRIBE");
             assertThat(ask(port, subscribe.toArray(String[]::new)).getFirst()).contains("may have 64 channels");
-
-            assertThat(ask(node.port(), "CLUSTER", "DELSLOTS", "0")).containsExactly("OK");
-            await().until(() -> ask(port, "SENTINEL", "MASTERS").isEmpty());
-            assertThat(ask(node.port(), "CLUSTER", "ADDSLOTS", "0")).containsExactly("OK");
-            await().until(() -> ask(port, "ROLE").contains("mymaster"));
 
             // the replies have 7 MB, so the node has to pause
             try (Wire client = Wire.to(port)) {

@@ -1,0 +1,41 @@
+package io.granary.node.features.sentinel;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeFlag;
+import io.granary.gossip.NodeView;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What this node knows as a Sentinel at one moment.
+ *
+ * @param servers by their names; empty if this node knows no owner
+ * @param owners of the same servers; the place of a server may be another node
+ * @param sentinels the other nodes that answer as Sentinels
+ */
+record Outlook(ClusterView view, Map<String, Place> servers, Map<String, NodeView> owners, List<Place> sentinels) {
+
+    /** How many primaries have to agree to a failover. */
+    int quorum() {
+        return view.size() / 2 + 1;
+    }
+
+    /** Whether this node reaches so many primaries. */
+    boolean hasQuorum() {
+        return view.ok() || view.nodes().stream().filter(node -> !isSilent(node) && !view.ownedBy(node).isEmpty()).count() >= quorum();
+    }
+
+    /** Sentinel's {@code s_down}. A node without a quorum cannot know whether the other nodes have replaced the owner. */
+    boolean isDown(Place server) {
+        return isSilent(server.node()) || !hasQuorum();
+    }
+
+    /** Sentinel's {@code o_down}. */
+    static boolean hasFailed(Place server) {
+        return server.node().is(NodeFlag.FAIL);
+    }
+
+    static boolean isSilent(NodeView node) {
+        return node.is(NodeFlag.PFAIL) || node.is(NodeFlag.FAIL);
+    }
+}
