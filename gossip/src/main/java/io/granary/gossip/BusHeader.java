@@ -53,6 +53,8 @@ public record BusHeader(
      * zero in messages of other nodes.
      */
     public static final int READS_PIECES = 1 << 16;
+    /** Before a vote, the sender tells the candidate the epochs and slots of all primaries. Release 0.2 and other servers do not. */
+    public static final int TELLS_ALL_OWNERS = 1 << 17;
 
     /**
      * Data that Granary nodes exchange in header bytes that Redis and Valkey leave zero and do not read. {@code boot} is a

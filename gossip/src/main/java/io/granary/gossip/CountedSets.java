@@ -3,6 +3,7 @@ package io.granary.gossip;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -15,19 +16,21 @@ import java.util.function.ToLongFunction;
  * <p>A candidate uses the last set that it was told. So after a change, both the old and the new set count until enough
  * replicas of each have been told the new one. From then on, a candidate that does not know the new set always meets a replica
  * that knows it and has more data.
+ *
+ * <p>A set is valid only in the config epoch in which it was told. So an old set also ends when the voters have stored a later epoch.
  */
 final class CountedSets {
 
-    private record Part(Set<NodeId> nodes, int needed) {
+    private record Part(Set<NodeId> nodes, int needed, long epoch) {
 
-        static Part majority(Set<NodeId> nodes) {
-            return new Part(nodes, CountedReplicas.neededToWrite(nodes.size()));
+        static Part majority(Set<NodeId> nodes, long epoch) {
+            return new Part(nodes, CountedReplicas.neededToWrite(nodes.size()), epoch);
         }
 
         Part without(Collection<NodeId> gone) {
             Set<NodeId> left = new HashSet<>(nodes);
             left.removeAll(gone);
-            return needed == nodes.size() ? new Part(left, left.size()) : majority(left);
+            return needed == nodes.size() ? new Part(left, left.size(), epoch) : majority(left, epoch);
         }
 
         long reached(ToLongFunction<NodeId> acknowledged) {
@@ -49,15 +52,15 @@ final class CountedSets {
     private long toldAt = Long.MAX_VALUE;
 
     /** Starts with one set. All of its replicas have to acknowledge each write until the next set is known. */
-    void begin(Set<NodeId> all) {
+    void begin(Set<NodeId> all, long epoch) {
         parts.clear();
-        parts.add(new Part(all, all.size()));
+        parts.add(new Part(all, all.size(), epoch));
         toldAt = Long.MAX_VALUE;
     }
 
     /** Adds a set. From now on, each write also needs a majority of these replicas. */
-    void add(Set<NodeId> nodes) {
-        parts.add(Part.majority(nodes));
+    void add(Set<NodeId> nodes, long epoch) {
+        parts.add(Part.majority(nodes, epoch));
         toldAt = Long.MAX_VALUE;
     }
 
@@ -69,6 +72,19 @@ final class CountedSets {
     /** These replicas cannot be elected any more. */
     void remove(Collection<NodeId> gone) {
         parts.replaceAll(part -> part.without(gone));
+    }
+
+    /** No replica can be elected with a set from before this epoch. These sets end, if a set of this epoch takes their place. */
+    void endBefore(long epoch) {
+        if (parts.getLast().epoch() >= epoch) {
+            parts.removeIf(part -> part.epoch() < epoch);
+        }
+    }
+
+    /** The last epoch of a set that has one of these replicas; {@link ReplicationStatus#NO_EPOCH} if there is no such set. */
+    long lastEpochOf(Set<NodeId> replicas) {
+        return parts.stream().filter(part -> !Collections.disjoint(part.nodes(), replicas)).mapToLong(Part::epoch).max()
+                .orElse(ReplicationStatus.NO_EPOCH);
     }
 
     /** The replicas of all sets. */

@@ -10,9 +10,11 @@ import java.util.List;
  * @param confirming whether this primary waits for a majority to confirm its slots
  * @param contested whether a replica of this primary was voted for, so that the primary has no lease until the election is resolved
  * @param election why this replica has not replaced its failed primary; empty if its primary has not failed
+ * @param exclusion why this primary cannot exclude its silent replicas; empty if it has none, or the cluster allows that
  * @param unsaved why the nodes file cannot be saved; empty if it can
  */
-public record Hindrances(boolean behind, List<NodeId> awaited, boolean confirming, boolean contested, String election, String unsaved) {
+public record Hindrances(
+        boolean behind, List<NodeId> awaited, boolean confirming, boolean contested, String election, String exclusion, String unsaved) {
 
-    public static final Hindrances NONE = new Hindrances(false, List.of(), false, false, "", "");
+    public static final Hindrances NONE = new Hindrances(false, List.of(), false, false, "", "", "");
 }

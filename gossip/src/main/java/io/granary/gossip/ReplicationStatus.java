@@ -13,12 +13,18 @@ import org.jspecify.annotations.Nullable;
  * @param linked whether a replica has been in step with the primary that it follows now; true on a primary
  * @param counted the replicas that the primary of this replica counts, if it has told this process; null if not, and on a
  *     primary
+ * @param silentEpoch on a primary that wants to exclude replicas, {@link WriteQuorum#silentEpoch}; otherwise {@link #NO_EPOCH}
  */
 public record ReplicationStatus(
-        long offset, long epoch, long silenceMs, boolean synced, boolean linked, @Nullable CountedReplicas counted) {
+        long offset, long epoch, long silenceMs, boolean synced, boolean linked, @Nullable CountedReplicas counted, long silentEpoch) {
 
     /** The epoch of a history is not known. */
     public static final long NO_EPOCH = -1;
+
+    /** Without an exclusion. */
+    public ReplicationStatus(long offset, long epoch, long silenceMs, boolean synced, boolean linked, @Nullable CountedReplicas counted) {
+        this(offset, epoch, silenceMs, synced, linked, counted, NO_EPOCH);
+    }
 
     /** Without a write quorum, and without an epoch. */
     public ReplicationStatus(long offset, long silenceMs, boolean synced, boolean linked) {

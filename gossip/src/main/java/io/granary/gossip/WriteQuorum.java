@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With {@code cluster-write-quorum zones}, only replicas in another availability zone than the primary count, so only they may
  * be elected. If there is none, no write is acknowledged. So the loss of one zone loses no acknowledged write.
+ *
+ * <p>With {@code cluster-replica-exclusion}, a silent replica does not count for ever. This primary asks for a config epoch in which it has
+ * not named the replica ({@link #silentEpoch}), and tells a set without the replica in that epoch. The earlier sets end when the voters have
+ * stored the epoch ({@link #epochConfirmed}; see {@code failover.Exclusion}). The replica counts again once it is in sync.
  */
 public final class WriteQuorum {
 
@@ -45,6 +49,7 @@ public final class WriteQuorum {
     private long seenOffset;
     /** The offset that was reported last; -1 if none was. */
     private long reached = -1;
+    private long silentEpoch = ReplicationStatus.NO_EPOCH;
 
     /**
      * A replica that is connected and receives the log.
@@ -63,6 +68,12 @@ public final class WriteQuorum {
 
         /** Whether only replicas in another availability zone count. */
         boolean countsOtherZones();
+
+        /** Whether a counted replica has confirmed nothing for so long that it may be excluded. */
+        boolean isSilent(NodeId replica);
+
+        /** How many replicas must still count after an exclusion. */
+        long fewestCounted();
 
         /** Whether it is certain that the process of a node that is not connected has ended. */
         boolean hasEnded(NodeView node);
@@ -106,7 +117,7 @@ public final class WriteQuorum {
         newcomers = true;
         seenOffset = Long.MAX_VALUE;
         active = true;
-        sets.begin(all);
+        sets.begin(all, view.myself().configEpoch());
         reached = -1;
         publish();
     }
@@ -120,7 +131,8 @@ public final class WriteQuorum {
     /** Ends the write quorum: replies no longer wait for replicas. */
     public void end() {
         active = false;
-        sets.begin(Set.of());
+        sets.begin(Set.of(), 0);
+        silentEpoch = ReplicationStatus.NO_EPOCH;
         reached = -1;
         publish();
     }
@@ -140,9 +152,30 @@ public final class WriteQuorum {
         elsewhere = followers.stream().map(Follower::node).filter(node -> isElsewhere(view, node)).collect(Collectors.toSet());
         leave(view, followers);
         join(view, followers);
-        tell(view, followers);
+        Set<NodeId> silent = excludable(view);
+        silentEpoch = sets.lastEpochOf(silent);
+        boolean excludes = !silent.isEmpty() && silentEpoch < view.myself().configEpoch();
+        if (excludes) {
+            sessions.keySet().removeAll(silent);
+        }
+        tell(view, followers, excludes);
         seenOffset = around.offset();
         publish();
+    }
+
+    /**
+     * The last config epoch in which a silent replica was named, so that this primary needs a later one to exclude it. {@link
+     * ReplicationStatus#NO_EPOCH} if no replica is to be excluded.
+     */
+    public long silentEpoch() {
+        return silentEpoch;
+    }
+
+    /** A majority has stored this config epoch of this primary. So no replica is elected with a set of an earlier one. */
+    public void epochConfirmed(ClusterView view, long epoch) {
+        look(view);
+        sets.endBefore(epoch);
+        look(view);
     }
 
     /** A replica has acknowledged an offset. */
@@ -167,6 +200,13 @@ public final class WriteQuorum {
     /** Whether a write would be acknowledged if only these replicas had it. */
     public boolean isMetBy(Predicate<NodeId> replicas) {
         return sets.areMetBy(replicas) && (!around.countsOtherZones() || elsewhere.stream().anyMatch(replicas));
+    }
+
+    /** The silent replicas; none if writes would be refused without them, too. Then they had better remain able to take over. */
+    private Set<NodeId> excludable(ClusterView view) {
+        Set<NodeId> silent = sets.nodes().stream().filter(around::isSilent).collect(Collectors.toSet());
+        long left = sessions.keySet().stream().filter(node -> !silent.contains(node) && mayCount(view, node)).count();
+        return left >= Math.max(around.fewestCounted(), around.countsOtherZones() ? 1 : 0) ? silent : Set.of();
     }
 
     private void leave(ClusterView view, List<Follower> followers) {
@@ -244,15 +284,17 @@ public final class WriteQuorum {
 
     /**
      * Writes the counted replicas into the log if they have changed and enough replicas know the previous change. A new primary first
-     * waits until each replica that it began with is connected or no longer counts.
+     * waits until each replica that it began with is connected or no longer counts. The first set of an epoch that {@code excludes} replicas
+     * waits for neither, because these replicas may never answer.
      */
-    private void tell(ClusterView view, List<Follower> followers) {
+    private void tell(ClusterView view, List<Follower> followers, boolean excludes) {
         long epoch = view.myself().configEpoch();
         Set<NodeId> counted = sessions.keySet().stream().filter(node -> mayCount(view, node)).collect(Collectors.toUnmodifiableSet());
         boolean complete = sessions.keySet().containsAll(sets.nodes());
-        if (!telling && complete && sets.settled() && (!counted.equals(told) || epoch != toldEpoch || newcomers)) {
+        boolean changed = !counted.equals(told) || epoch != toldEpoch || newcomers;
+        if (excludes && epoch != toldEpoch || !telling && complete && sets.settled() && changed) {
             newcomers = false;
-            sets.add(counted);
+            sets.add(counted, epoch);
             told = counted;
             toldEpoch = epoch;
             telling = true;

@@ -23,8 +23,8 @@ class CountedSetsTest {
 
     /** Makes these replicas the counted ones. All of them have acknowledged the log up to this change. */
     private void count(NodeId... nodes) {
-        sets.begin(Set.of());
-        sets.add(Set.of(nodes));
+        sets.begin(Set.of(), 1);
+        sets.add(Set.of(nodes), 1);
         sets.told(0);
         reached();
         assertThat(sets.settled()).isTrue();
@@ -50,7 +50,7 @@ class CountedSetsTest {
         acknowledged.put(A, 10L);
         acknowledged.put(B, 10L);
         count(A);
-        sets.add(Set.of(A, B));
+        sets.add(Set.of(A, B), 1);
         sets.told(15);
         // A does not know the new set yet, so it could still be elected alone
         acknowledged.put(B, 40L);
@@ -63,10 +63,10 @@ class CountedSetsTest {
 
     @Test
     void beforeAnySetWasToldAllReplicasCount() {
-        sets.begin(Set.of(A, B));
+        sets.begin(Set.of(A, B), 1);
         acknowledged.put(A, 10L);
         assertThat(reached()).isZero();
-        sets.add(Set.of(A));
+        sets.add(Set.of(A), 1);
         sets.told(5);
         assertThat(reached()).isZero();
         acknowledged.put(B, 5L);

@@ -1,6 +1,7 @@
 package io.granary.gossip;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.machine.Peer;
 import io.granary.gossip.machine.Peer.Subject;
@@ -25,6 +26,8 @@ final class WriteQuorumTest {
         final Map<NodeId, String> sessions = new HashMap<>();
         final Map<NodeId, Long> acknowledged = new HashMap<>();
         final Set<NodeId> ended = new HashSet<>();
+        final Set<NodeId> silent = new HashSet<>();
+        int fewestCounted;
         long offset = 100;
         Set<NodeId> told = Set.of();
 
@@ -41,6 +44,16 @@ final class WriteQuorumTest {
         @Override
         public boolean countsOtherZones() {
             return false;
+        }
+
+        @Override
+        public boolean isSilent(NodeId replica) {
+            return silent.contains(replica);
+        }
+
+        @Override
+        public long fewestCounted() {
+            return fewestCounted;
         }
 
         @Override
@@ -121,6 +134,67 @@ final class WriteQuorumTest {
         replicas.ended.add(replica.id);
         quorum.look(primary.view);
         assertEquals(NO_REPLICA_NEEDED, quorum.reached());
+    }
+
+    @Test
+    void aSilentReplicaCountsUntilAMajorityHasAnEpochWithoutIt() {
+        beginAlone();
+        Peer replica = counted('a');
+        long confirmed = quorum.reached();
+        long named = primary.view.myself().configEpoch();
+
+        replicas.silent.add(replica.id);
+        quorum.epochConfirmed(primary.view, named);
+        assertEquals(named, quorum.silentEpoch());
+        assertEquals(Set.of(replica.id), replicas.told);
+
+        long epoch = takeEpoch(replica);
+        assertEquals(Set.of(), replicas.told);
+        assertEquals(confirmed, quorum.reached());
+
+        quorum.epochConfirmed(primary.view, epoch);
+        assertEquals(NO_REPLICA_NEEDED, quorum.reached());
+        assertEquals(ReplicationStatus.NO_EPOCH, quorum.silentEpoch());
+    }
+
+    /** The replica may read that it counts in this epoch, and nothing after that. */
+    @Test
+    void aReplicaThatWasNamedInTheConfirmedEpochStillCounts() {
+        beginAlone();
+        Peer replica = counted('a');
+        long confirmed = quorum.reached();
+        long epoch = takeEpoch(replica);
+        assertEquals(Set.of(replica.id), replicas.told);
+
+        replicas.silent.add(replica.id);
+        quorum.epochConfirmed(primary.view, epoch);
+
+        assertEquals(confirmed, quorum.reached());
+        assertEquals(epoch, quorum.silentEpoch());
+    }
+
+    @Test
+    void noReplicaIsExcludedIfTooFewWouldBeLeft() {
+        beginAlone();
+        replicas.fewestCounted = 1;
+        Peer first = counted('a');
+        Peer second = counted('b');
+
+        replicas.silent.add(first.id);
+        quorum.look(primary.view);
+        assertEquals(primary.view.myself().configEpoch(), quorum.silentEpoch());
+
+        replicas.silent.add(second.id);
+        quorum.look(primary.view);
+        assertEquals(ReplicationStatus.NO_EPOCH, quorum.silentEpoch());
+    }
+
+    private long takeEpoch(Peer replica) {
+        replica.currentEpoch = primary.view.currentEpoch() + 1;
+        replica.ping();
+        assertTrue(primary.ask(new OperatorRequest.BumpEpoch()).startsWith("BUMPED"));
+        quorum.look(primary.view);
+        return primary.view.myself().configEpoch();
     }
 
     @Test

@@ -26,7 +26,7 @@ final class NodeProblems {
         logins = new PeerLogins(node, standalonePorts > 0);
         List<ProblemSource> sources = new ArrayList<>(List.of(
                 new ProcessProblems(base, node.clients()), new StalledLoops(loops, base.clock()), new FileProblems(base, node.copies()),
-                node.storage().memoryGuard()::report, new ReplicationProblems(base, node.storage(), node.copies()),
+                node.storage().memoryGuard()::report, new ReplicationProblems(base, node.storage(), node.copies(), node.peers()),
                 new ClusterProblems(node.peers().cluster(), lease, base.condition(), base.configuration()),
                 report -> standalone.report(report, standalonePorts), logins, new CertificateProblems(base.tls(), base.clock()),
                 node.peers().agreement()::report));

@@ -1,5 +1,7 @@
 package io.granary.node;
 
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeView;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.LongSetting;
 import io.granary.node.problem.Effect;
@@ -19,6 +21,7 @@ import java.util.List;
 /** The problems between this node and its primary or its replicas. */
 final class ReplicationProblems implements ProblemSource {
 
+    private final Peers peers;
     private final Replication replication;
     private final Replicas replicas;
     private final NodeCondition condition;
@@ -27,7 +30,8 @@ final class ReplicationProblems implements ProblemSource {
     private final LongSetting backlogBytes;
     private final LongSetting maxmemory;
 
-    ReplicationProblems(Foundation base, Storage storage, Copies copies) {
+    ReplicationProblems(Foundation base, Storage storage, Copies copies, Peers peers) {
+        this.peers = peers;
         replication = copies.replication();
         replicas = copies.replicas();
         condition = base.condition();
@@ -59,14 +63,30 @@ final class ReplicationProblems implements ProblemSource {
                     : String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do") + " not confirm them";
             // the other slots can be read
             String reads = shortfall.unconfirmed() && condition.linearizable() ? " and the reads of slots with an unconfirmed write" : "";
+            String refusal = peers.cluster().hindrances().exclusion();
             (shortfall.refusing() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_QUORUM, Effect.NO_WRITES,
-                    "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)").with(silent));
+                    "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)"
+                            + (refusal.isEmpty() ? "" : ". It excludes no replica, because " + refusal)).with(silent));
+        } else if (replicas.quorum().isActive() && replicas.quorum().counted() == 0) {
+            oneCopy(report, peers.cluster().view());
         }
         if (replicas.good() < replicasWanted.value()) {
             report.addForOwnSlots(Problem.of(ProblemCode.TOO_FEW_REPLICAS, Effect.NO_WRITES, "refuses writes, because "
                     + replicas.good() + " of its replicas are in sync, and min-replicas-to-write is " + replicasWanted.value())
                     .fact("in-sync", replicas.good()));
         }
+    }
+
+    /** A shard without any replica is as its operator has planned it. */
+    private static void oneCopy(ProblemReport report, ClusterView view) {
+        if (view.ownedBy(view.myself()).isEmpty()) {
+            return;
+        }
+        List<String> uncounted = view.replicasOf(view.myself().id()).stream().map(NodeView::address).toList();
+        String reason = uncounted.isEmpty() ? "it has no replica"
+                : String.join(" and ", uncounted) + (uncounted.size() == 1 ? " does" : " do") + " not count for cluster-write-quorum";
+        report.ifLasting().addForOwnSlots(Problem.of(ProblemCode.ONE_COPY, uncounted.isEmpty() ? Effect.NONE : Effect.AT_RISK,
+                "has the only copy of new writes, because " + reason).with(uncounted));
     }
 
     private void slow(ProblemReport report, String replica, long waitingBytes) {

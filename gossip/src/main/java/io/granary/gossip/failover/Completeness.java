@@ -7,6 +7,7 @@ import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,8 @@ final class Completeness {
 
     private static final long ASK_AGAIN_MS = 100;
     private static final long PATIENCE_MS = 10_000;
+    private static final String LOSS = ", so I may lack writes that it has acknowledged. If it is lost for good, CLUSTER FAILOVER FORCE"
+            + " makes me the master, and gives up these writes.";
 
     private final ClusterState state;
     private final Messages messages;
@@ -41,15 +44,23 @@ final class Completeness {
 
     /** Why this replica cannot have all acknowledged writes, or cannot know it; null if it may stand for election. */
     @Nullable String obstacle(Node primary) {
-        behindSinceMs = !primary.behind ? 0 : behindSinceMs == 0 ? state.nowMs : behindSinceMs;
+        behindSinceMs = !hasLostData(primary) ? 0 : behindSinceMs == 0 ? state.nowMs : behindSinceMs;
         CountedReplicas counted = counted(primary);
-        if (counted != null) {
-            return counted.nodes().contains(state.myself.id) || primary.behind
-                    ? null : "My master has not counted me for cluster-write-quorum yet.";
+        if (hasLostData(primary)) {
+            return null;
         }
-        boolean promised = state.settings.replicas().writeQuorum() && !primary.behind && !isForeign(primary);
-        return promised ? "I was not in step with my master, and may lack writes that it has acknowledged"
-                + " (cluster-write-quorum)." : null;
+        if (counted != null) {
+            return counted.nodes().contains(state.myself.id) ? null : "My master does not count me for cluster-write-quorum" + LOSS;
+        }
+        boolean promised = state.settings.replicas().writeQuorum() && !isForeign(primary);
+        return !promised ? null
+                : state.data.replication.counted() == null ? "I was not in step with my master (cluster-write-quorum)" + LOSS
+                : "My master may have excluded me (cluster-write-quorum)" + LOSS;
+    }
+
+    /** A primary that has taken another epoch since it said so has served again, perhaps without this replica. */
+    private static boolean hasLostData(Node primary) {
+        return primary.behind && primary.behindEpoch == primary.configEpoch;
     }
 
     /**
@@ -58,6 +69,19 @@ final class Completeness {
     private @Nullable CountedReplicas counted(Node primary) {
         CountedReplicas told = state.data.replication.counted();
         return told != null && told.configEpoch() >= primary.configEpoch ? told : null;
+    }
+
+    /**
+     * The replicas with which this one has to compare its data; null if it cannot know them. If this replica may have been excluded, any
+     * other may have counted since. That matters only if the primary has lost data, because this replica does not stand otherwise.
+     */
+    private @Nullable CountedReplicas compared(Node primary) {
+        CountedReplicas counted = counted(primary);
+        if (counted != null || state.data.replication.counted() == null || !hasLostData(primary)) {
+            return counted;
+        }
+        return new CountedReplicas(primary.configEpoch, state.nodes().stream()
+                .filter(node -> node.primary == primary && node != state.myself).map(node -> node.id).collect(Collectors.toSet()), Set.of());
     }
 
     /** Whether the node is a redis-server or Valkey node. Such a node does not support {@code cluster-write-quorum}. */
@@ -83,7 +107,7 @@ final class Completeness {
      * replicas, it asks them.
      */
     boolean isProven(Node primary) {
-        CountedReplicas counted = counted(primary);
+        CountedReplicas counted = compared(primary);
         if (counted == null) {
             // the primary may have a newer config epoch than the one in which it last named its counted replicas to this one
             return obstacle(primary) == null;
@@ -97,7 +121,7 @@ final class Completeness {
             askedMs = state.nowMs;
             askOthers(counted);
         }
-        if (primary.behind && noReplicaHasMore(primary, counted)) {
+        if (hasLostData(primary) && noReplicaHasMore(primary, counted)) {
             return true;
         }
         long behind = answered.stream().filter(node -> isCounted(node, counted) && isNotAhead(node)).count();
@@ -106,7 +130,7 @@ final class Completeness {
 
     /** A replica that has not told its offset, and may have writes that this one lacks; null if there is none. */
     @Nullable Node silent(Node primary) {
-        CountedReplicas counted = counted(primary);
+        CountedReplicas counted = compared(primary);
         return counted == null ? null : state.nodes().stream()
                 .filter(node -> node != state.myself && counted.nodes().contains(node.id) && !answered.contains(node)).findAny().orElse(null);
     }

@@ -149,7 +149,7 @@ public final class Election {
         }
         // A primary that has voted for this replica can vote again when this replica has not stood for a moment. By force, its vote does not matter.
         boolean mayBegin = state.nowMs >= notBeforeMs || manualFailover.order() == FailoverOrder.FORCED;
-        if (candidacy == null && mayBegin && (isOrdered() || isFresh(primary) && isComplete(primary))) {
+        if (candidacy == null && mayBegin && (isOrdered() || isComplete(primary) && isFresh(primary))) {
             begin(primary);
         }
         if (candidacy != null) {

@@ -8,7 +8,8 @@ import io.granary.gossip.state.RemoteGrants;
 
 /**
  * The parts that keep the cluster from trusting a primary and its successor at the same time: the promises of voters, the write
- * lease that a primary derives from them, the record of contested nodes, and the re-election of a contested primary.
+ * lease that a primary derives from them, the record of contested nodes, the re-election of a contested primary, and the exclusion
+ * of a silent replica.
  */
 public final class FailoverSafety {
 
@@ -18,14 +19,16 @@ public final class FailoverSafety {
     private final Lease lease;
     private final Reelection reelection;
     private final StepDown stepDown;
+    private final Exclusion exclusion;
 
-    public FailoverSafety(ClusterState state, Messages messages, RemoteGrants grants) {
+    public FailoverSafety(ClusterState state, Messages messages, RemoteGrants grants, HigherEpoch higher) {
         this.unresolved = new UnresolvedElections(state, messages);
         this.promises = new Promises(state, unresolved);
         this.lease = new Lease(state, unresolved);
         this.votes = new Votes(state, messages, promises, unresolved, lease, grants);
         this.reelection = new Reelection(state, messages, unresolved, votes);
         this.stepDown = new StepDown(state, messages);
+        this.exclusion = new Exclusion(state, messages, higher);
     }
 
     public UnresolvedElections unresolved() {
@@ -48,6 +51,11 @@ public final class FailoverSafety {
         return reelection;
     }
 
+    /** Why this primary cannot exclude its silent replicas; empty if it has none, or the cluster allows that. */
+    public String exclusionRefusal() {
+        return exclusion.refusal();
+    }
+
     /** A node has sent a message that is newer than all before. */
     public void heard(Node sender, BusHeader header) {
         if (header.isPrimary()) {
@@ -56,7 +64,9 @@ public final class FailoverSafety {
         boolean behind = header.stamp() != null && header.stamp().behind();
         sender.waited |= sender.behind && !behind;
         sender.behind = behind;
+        sender.behindEpoch = sender.configEpoch;
         stepDown.heard(sender, header);
+        exclusion.heard(sender, header);
     }
 
     /** The node now runs redis-server or Valkey. */
@@ -74,10 +84,16 @@ public final class FailoverSafety {
         }
     }
 
+    /** A node has answered {@link Messages#askForConfirmation}. */
+    public void confirmed(Node node, BusHeader pong) {
+        exclusion.answered(node, pong);
+    }
+
     public void tick() {
         unresolved.tick();
         votes.tick();
         stepDown.tick();
+        exclusion.tick();
     }
 
     /** To be called after every input. */
@@ -86,6 +102,7 @@ public final class FailoverSafety {
         promises.step();
         votes.step();
         reelection.step();
+        exclusion.step();
     }
 
     /** Reports the write lease. To be called after the view was updated. */

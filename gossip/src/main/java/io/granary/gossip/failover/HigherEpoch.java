@@ -4,14 +4,13 @@ import io.granary.gossip.BusHeader;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A greater config epoch that this primary takes for itself, without an election, because it already owns what it claims.
  *
  * <p>A primary that has been replaced and does not know it must not do this: its old claims would beat its successor's, or
- * share an epoch with them. So it asks a majority first ({@link QuorumConfirmation}) whether they have voted for another
+ * share an epoch with them. So it asks a majority first ({@link RepeatedConfirmation}) whether they have voted for another
  * node in its place. A node that is elected later gets an even greater epoch. If the shard has replicas, the current epoch
  * is raised by one more than this primary takes, so that no replica takes the same.
  */
@@ -19,7 +18,7 @@ public final class HigherEpoch {
 
     private final ClusterState state;
     private final Messages messages;
-    private @Nullable QuorumConfirmation confirmation;
+    private @Nullable RepeatedConfirmation confirmation;
     private long reserved;
 
     /**
@@ -41,9 +40,9 @@ public final class HigherEpoch {
             state.currentEpoch = rivals ? reserved + 1 : reserved;
             state.changedDurably();
             contested = false;
-            confirmation = new QuorumConfirmation(state, messages, state.currentEpoch);
+            confirmation = new RepeatedConfirmation(state, messages, state.currentEpoch);
         }
-        confirmation.ask(voters());
+        confirmation.ask();
     }
 
     /** The epoch is no longer needed. */
@@ -59,7 +58,7 @@ public final class HigherEpoch {
 
     public void tick() {
         if (confirmation != null) {
-            confirmation.ask(voters());
+            confirmation.ask();
         }
     }
 
@@ -71,11 +70,7 @@ public final class HigherEpoch {
         Node me = state.myself;
         boolean barred = UnresolvedElections.bars(me, me.configEpoch);
         contested |= barred;
-        if (confirmation == null || state.handOver.epochBound || state.data.behind || barred) {
-            return;
-        }
-        List<Node> voters = voters();
-        if (!voters.isEmpty() && !confirmation.isGivenByMajority(voters)) {
+        if (confirmation == null || state.handOver.epochBound || state.data.behind || barred || !confirmation.step()) {
             return;
         }
         if (contested) {
@@ -89,9 +84,5 @@ public final class HigherEpoch {
             state.verbose("configEpoch set to " + reserved + ", as a majority agrees");
             state.changedDurably();
         }
-    }
-
-    private List<Node> voters() {
-        return state.nodes().stream().filter(Node::isVoter).toList();
     }
 }

@@ -7,6 +7,7 @@ import io.granary.gossip.state.Node;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * One question of this node to others, asked until they have answered: do you have on disk that I own what I claim, in my
@@ -64,10 +65,15 @@ public final class QuorumConfirmation {
 
     /** Whether a majority of these voters has confirmed. The answer of a contested voter does not count. */
     public boolean isGivenByMajority(Collection<Node> voters) {
+        return isGivenByMajority(voters, _ -> true);
+    }
+
+    /** As before, but only some of the answers count. */
+    boolean isGivenByMajority(Collection<Node> voters, Predicate<Node> counts) {
         int count = 0;
         for (Node voter : voters) {
             boolean contested = UnresolvedElections.bars(voter, given.getOrDefault(voter, voter.configEpoch));
-            count += isGivenBy(voter) && !contested ? 1 : 0;
+            count += isGivenBy(voter) && !contested && counts.test(voter) ? 1 : 0;
         }
         return 2 * count > voters.size();
     }

@@ -35,7 +35,7 @@ public final class Votes {
     private static final long RIVAL_PAUSE_MS = 500;
 
     /** In a cluster with more primaries, it would delay each failover if each voter told the slots of all of them. */
-    private static final int PRIMARIES_TOLD_MOST = 25;
+    static final int PRIMARIES_TOLD_MOST = 25;
 
     /** A request for a vote that this node decides when no promise forbids the vote any more. */
     private record Waiting(Node candidate, BusHeader request, Link link) {}

@@ -116,7 +116,7 @@ public final class Gossip {
         this.manual = new ManualFailover(state, messages);
         this.role = new OwnRole(state, messages, manual);
         RemoteGrants known = new RemoteGrants(state);
-        this.safety = new FailoverSafety(state, messages, known);
+        this.safety = new FailoverSafety(state, messages, known, higher);
         this.election = new Election(state, messages, manual, role, safety.unresolved());
         this.migration = new ReplicaMigration(state, role);
         this.unconfirmed = new UnconfirmedClaims(state, messages);
@@ -156,7 +156,7 @@ public final class Gossip {
         Node me = state.myself;
         return new Hindrances(
                 isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(), health.confirming(),
-                me.isVoter() && UnresolvedElections.bars(me, me.configEpoch), election.hindrance(),
+                me.isVoter() && UnresolvedElections.bars(me, me.configEpoch), election.hindrance(), safety.exclusionRefusal(),
                 Objects.requireNonNullElse(state.out.failure(), ""));
     }
 

@@ -226,6 +226,7 @@ final class Reception {
         if (answer && sure) {
             handOver.answered(sender, header);
             claims.answered(sender, header);
+            safety.confirmed(sender, header);
         }
         if (news) {
             role(sender, header);
@@ -270,6 +271,10 @@ final class Reception {
 
     private void slots(Link link, Node sender, BusHeader header) {
         Node claimant = sender.isPrimary() ? sender : sender.primary;
+        if (claimant != null && claimant != sender && hasMissedEpoch(claimant, header)) {
+            // The replica may have been excluded. It could neither say why it gets no votes, nor take over by order.
+            messages.update(link, claimant);
+        }
         if (claimant == null || claimant.slots().equals(header.slots()) && state.abandoned().isEmpty()) {
             return;
         }
@@ -280,6 +285,11 @@ final class Reception {
             messages.update(link, claimant);
         }
         claims.correct(link, claimant, header.configEpoch(), header.slots());
+    }
+
+    /** Whether a replica of Granary names an earlier config epoch of its primary than this node knows. */
+    private boolean hasMissedEpoch(Node primary, BusHeader header) {
+        return header.stamp() != null && primary != state.myself && primary.isVoter() && header.configEpoch() < primary.configEpoch;
     }
 
     private void gossip(Node sender, GossipEntry entry) {

@@ -71,6 +71,8 @@ public final class Node {
 
     /** Whether the node has said that it is a primary that has lost data. */
     public boolean behind;
+    /** The config epoch that the node had when it last said whether it is {@link #behind}. */
+    public long behindEpoch;
 
     /** Whether the node was {@link #behind} and serves clients again, because no replica has more data. */
     public boolean waited;

@@ -121,11 +121,20 @@ public final class Peer {
 
     /** A peer that the subject has met by CLUSTER MEET. The handshake is complete. */
     public Peer(Subject subject, char digit) {
+        this(subject, new NodeId(String.valueOf(digit).repeat(40)), 7000 + digit);
+    }
+
+    /** As before, for tests that need more peers than there are digits. */
+    public Peer(Subject subject, int number) {
+        this(subject, new NodeId("%040x".formatted(number)), 8000 + number);
+    }
+
+    private Peer(Subject subject, NodeId id, int port) {
         this.subject = subject;
-        this.id = new NodeId(String.valueOf(digit).repeat(40));
-        this.busPort = 17000 + digit;
+        this.id = id;
+        this.busPort = port + 10000;
         subject.outputs.clear();
-        subject.give(new Input.Asked(99, new OperatorRequest.Meet("10.0.0.9", 7000 + digit, busPort)));
+        subject.give(new Input.Asked(99, new OperatorRequest.Meet("10.0.0.9", port, busPort)));
         for (Output output : List.copyOf(subject.outputs)) {
             if (output instanceof Output.Connect connect && connect.busPort() == busPort) {
                 ourLink = connect.link();

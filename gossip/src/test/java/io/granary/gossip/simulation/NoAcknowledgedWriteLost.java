@@ -90,6 +90,16 @@ final class NoAcknowledgedWriteLost implements Invariant {
         return acknowledged;
     }
 
+    /** The number of acknowledged writes of each shard; only after {@link #always}. */
+    List<Integer> acknowledgedByShard() {
+        return shards.stream().map(shard -> shard.acknowledged.size()).toList();
+    }
+
+    /** A test is about to lose the acknowledged writes of a shard on purpose. */
+    void forgive(int shard) {
+        shards.get(shard).acknowledged.clear();
+    }
+
     long acknowledgedOnAll() {
         return acknowledgedOnAll;
     }

@@ -349,6 +349,7 @@ final class SimulatedNode implements Station {
             case Output.AwaitOffset(long offset) -> replication.await(offset);
             case Output.Lease(long untilMs) -> leaseUntilMs = untilMs;
             case Output.Reelected(long epoch) -> replication.beginHistory(epoch);
+            case Output.EpochConfirmed(long epoch) -> replication.epochConfirmed(view, epoch);
             case Output.ServeBehind _ -> replication.serve();
             case Output.Answer answer -> {
                 Consumer<Output.Answer> asker = questions.remove(answer.number());

@@ -21,9 +21,12 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
     private @Nullable NodeId predecessor;
     private long reached;
     private boolean otherZones;
+    /** After this time without progress, a replica is silent. */
+    private long silentMs = Long.MAX_VALUE;
+    private long activeSinceMs;
 
-    /** The last acknowledged offset of a replica in one session. */
-    private record Acknowledgement(String session, long offset) {}
+    /** The last acknowledged offset of a replica in one session, and when the replica has last advanced or had the whole log. */
+    private record Acknowledgement(String session, long offset, long progressMs) {}
 
     SimulatedQuorum(SimulatedNode node, Simulation simulation) {
         this.node = node;
@@ -33,6 +36,12 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
     /** Only replicas in another zone count. */
     SimulatedQuorum ofOtherZones() {
         otherZones = true;
+        return this;
+    }
+
+    /** A replica is excluded after this time without progress. */
+    SimulatedQuorum excludingAfter(long ms) {
+        silentMs = ms;
         return this;
     }
 
@@ -58,13 +67,26 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
         if (!rules.isActive()) {
             rules.begin(view, predecessor, node.replication().counted());
             predecessor = null;
+            activeSinceMs = node.clockMs();
         }
         rules.look(view);
     }
 
+    long silentEpoch() {
+        return rules.silentEpoch();
+    }
+
+    void epochConfirmed(ClusterView view, long epoch) {
+        if (rules.isActive()) {
+            rules.epochConfirmed(view, epoch);
+        }
+    }
+
     /** A replica has fetched new writes. Before that, it had the log up to this offset. */
     void fetched(SimulatedNode replica, long offset, boolean anew) {
-        Acknowledgement last = acknowledgements.put(replica, new Acknowledgement(replica.replication().session(), offset));
+        Acknowledgement last = acknowledgements.get(replica);
+        long progressMs = last == null || offset != last.offset || offset == offset() ? node.clockMs() : last.progressMs;
+        acknowledgements.put(replica, new Acknowledgement(replica.replication().session(), offset, progressMs));
         if (anew || last == null || !last.session.equals(replica.replication().session())) {
             rules.connected();
         }
@@ -110,6 +132,18 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
     @Override
     public boolean countsOtherZones() {
         return otherZones;
+    }
+
+    @Override
+    public boolean isSilent(NodeId replica) {
+        long progressMs = acknowledgements.entrySet().stream().filter(each -> each.getKey().id().equals(replica))
+                .mapToLong(each -> each.getValue().progressMs).findAny().orElse(activeSinceMs);
+        return node.clockMs() - progressMs > silentMs;
+    }
+
+    @Override
+    public long fewestCounted() {
+        return 0;
     }
 
     @Override

@@ -88,6 +88,10 @@ final class SimulatedReplication {
         }
     }
 
+    void epochConfirmed(ClusterView view, long epoch) {
+        quorum.epochConfirmed(view, epoch);
+    }
+
     /** Whether the node may acknowledge the write at this index. */
     boolean isSafe(int index) {
         return quorum == null || quorum.covers(index + 2);
@@ -211,7 +215,8 @@ final class SimulatedReplication {
     ReplicationStatus status() {
         long silenceMs = following == null ? 0 : heardMs < 0 ? Long.MAX_VALUE : timeline.nowMs() - heardMs;
         return new ReplicationStatus(
-                offset(), historyEpoch, silenceMs, true, following == null || linked, following == null ? null : counted);
+                offset(), historyEpoch, silenceMs, true, following == null || linked, following == null ? null : counted,
+                quorum == null ? ReplicationStatus.NO_EPOCH : quorum.silentEpoch());
     }
 
     void promote() {

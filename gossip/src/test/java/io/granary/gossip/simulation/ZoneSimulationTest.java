@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * With {@code cluster-write-quorum zones}, a whole zone may lose its processes and their data at any moment, and no acknowledged write is
- * lost. The other zones go on if they have most primaries.
+ * lost. The other zones go on if they have most primaries. The even seeds also have {@code cluster-replica-exclusion}.
  */
 @Tag("seeded")
 final class ZoneSimulationTest {
@@ -129,7 +129,8 @@ final class ZoneSimulationTest {
             node.reconfigure(node.settings().withZone(ZONES.get((i + i / PRIMARIES / inOneZone) % ZONES.size()))
                     .withReplicas(new ReplicaSettings(10, false, 1, false, 10_000, true, "")));
             node.replication().durable(durable);
-            node.replication().waitsForReplicas(new SimulatedQuorum(node, simulation).ofOtherZones());
+            SimulatedQuorum quorum = new SimulatedQuorum(node, simulation).ofOtherZones();
+            node.replication().waitsForReplicas(simulation.seed() % 2 == 0 ? quorum.excludingAfter(nodeTimeoutMs * 3 / 4) : quorum);
         }
         simulation.formShards(PRIMARIES);
     }

@@ -255,7 +255,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         return driver().view();
     }
 
-    Hindrances hindrances() {
+    public Hindrances hindrances() {
         return driver().hindrances();
     }
 

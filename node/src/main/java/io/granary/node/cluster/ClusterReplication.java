@@ -97,7 +97,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
                 ? new ReplicationStatus(offset, epoch, Long.MAX_VALUE, replication.synced(), false, null)
                 : new ReplicationStatus(
                         offset, epoch, replication.linkDownMs(), replication.synced(), replication.linked(),
-                        replication.isReplica() ? replication.counted() : null);
+                        replication.isReplica() ? replication.counted() : null, replicas.quorum().silentEpoch());
     }
 
     /** Obsolete files claim little, and have no epoch. */
@@ -137,6 +137,11 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     @Override
     public void reelected(long epoch) {
         roles.execute(() -> replication.dataset().reelected(epoch));
+    }
+
+    @Override
+    public void epochConfirmed(long epoch) {
+        roles.execute(() -> replicas.quorum().epochConfirmed(epoch));
     }
 
     @Override

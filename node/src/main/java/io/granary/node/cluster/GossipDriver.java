@@ -473,6 +473,7 @@ public final class GossipDriver {
             case Output.DropKeys(int[] slots) -> shown.drop(slots);
             case Output.Promote(long epoch) -> shown.promote(epoch, replication);
             case Output.Reelected(long epoch) -> replication.reelected(epoch);
+            case Output.EpochConfirmed(long epoch) -> replication.epochConfirmed(epoch);
             case Output.Follow(NodeId primary, String host, int port) -> replication.follow(primary, host, port);
             case Output.PauseWrites(long forMs) -> replication.pauseWrites(forMs, this::paused);
             case Output.ResumeWrites _ -> replication.resumeWrites();

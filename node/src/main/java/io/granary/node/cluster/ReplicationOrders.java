@@ -20,6 +20,9 @@ interface ReplicationOrders {
     /** This primary has been elected anew, against a replica that may have begun a history of its own. */
     default void reelected(long epoch) {}
 
+    /** A majority has stored this config epoch of this primary, so that the write quorum may go on without silent replicas. */
+    default void epochConfirmed(long epoch) {}
+
     /** Called after a promotion, when clients see this node as a primary. */
     default void promoted() {}
 

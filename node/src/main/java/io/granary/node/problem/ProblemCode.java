@@ -67,6 +67,8 @@ public enum ProblemCode {
     NO_QUORUM("Start the replica, or repair the network to it. If it is lost for good, remove it from the cluster"),
     /** Its fact is {@code in-sync}. */
     TOO_FEW_REPLICAS("Start or add replicas, or lower min-replicas-to-write"),
+    /** The nodes of the problem are the replicas, none of which counts. */
+    ONE_COPY("Start a replica, repair the network to it, or add one. min-replicas-to-write 1 refuses writes with one copy"),
     /** The node of the problem is the primary. Its fact {@code syncing} is 1 during a full sync. */
     REPLICA_LINK("Start the primary, or correct what the cause names"),
     /** The node of the problem is the replica. Its facts are {@code waiting-bytes} and {@code backlog-bytes}. */

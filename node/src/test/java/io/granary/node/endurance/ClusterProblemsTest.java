@@ -123,7 +123,7 @@ class ClusterProblemsTest {
         replica.start();
         Reported election = awaitProblem(replica, ProblemCode.NO_ELECTION, AT_RISK);
         assertThat(election.nodes()).containsExactly(address(primary));
-        assertThat(election.cause()).contains("Disconnected from master");
+        assertThat(election.cause()).contains("I was not in step with my master", "CLUSTER FAILOVER FORCE");
         awaitProblem(replica, ProblemCode.REPLICA_LINK, AT_RISK);
 
         replica.fail(true);
@@ -184,9 +184,10 @@ class ClusterProblemsTest {
         return Reported.await(() -> Reported.by(node.port()), code, effect);
     }
 
+    /** Two of the shards have no replica, and say so. */
     private void awaitNoProblem() {
-        Awaitility.await().atMost(Duration.ofSeconds(30))
-                .untilAsserted(() -> cluster.nodes().forEach(node -> assertThat(Reported.by(node.port())).as("%s", node).isEmpty()));
+        Awaitility.await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> cluster.nodes().forEach(node -> assertThat(Reported.by(node.port()))
+                .as("%s", node).allMatch(each -> each.code().equals(ProblemCode.ONE_COPY.label()) && each.nodes().isEmpty())));
     }
 
     private static String address(DurableNode node) {

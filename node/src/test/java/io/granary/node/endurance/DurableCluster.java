@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A simulated cluster with the strongest promises: a write quorum, linearizable reads and {@code appendfsync always}. It may lose an
@@ -39,10 +40,10 @@ final class DurableCluster implements AutoCloseable {
     private final List<DurableNode> all = new ArrayList<>();
     private final List<DurableNode> members = new ArrayList<>();
 
-    DurableCluster(int nodeTimeoutMs) {
-        directives = List.of("--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority",
+    DurableCluster(int nodeTimeoutMs, String... further) {
+        directives = Stream.concat(Stream.of("--appendonly", "yes", "--appendfsync", "always", "--cluster-write-quorum", "majority",
                 "--cluster-linearizable-reads", "yes", "--cluster-node-timeout", Integer.toString(nodeTimeoutMs),
-                "--repl-backlog-size", "16kb", "--enable-debug-command", "yes", "--logfile", "log");
+                "--repl-backlog-size", "16kb", "--enable-debug-command", "yes", "--logfile", "log"), Stream.of(further)).toList();
         p1 = newPrimary(0);
         p2 = newPrimary(1);
         p3 = newPrimary(2);
@@ -99,6 +100,12 @@ final class DurableCluster implements AutoCloseable {
     void moveUntil(DurableNode target, String text) {
         int index = Simulation.lines().size();
         assertThat(beginsMoveTo(target)).isTrue();
+        awaitLogged(text, index);
+    }
+
+    /** Returns as soon as a node has logged a text, in the line with this index or a later one. */
+    static void awaitLogged(String text, int from) {
+        int index = from;
         do {
             assertThat(Simulation.awaitLine(index, WAIT_MS)).as("a node logs '%s'", text).isTrue();
         } while (!Simulation.lines().get(index++).text().contains(text));
@@ -203,6 +210,17 @@ final class DurableCluster implements AutoCloseable {
             } catch (InterruptedException failure) {
                 throw new IllegalStateException(failure);
             }
+        }
+    }
+
+    /** Cuts the links between some nodes and all others, as if their machine had lost its network. */
+    void cutOffMachine(DurableNode... machine) {
+        List<DurableNode> inside = List.of(machine);
+        for (DurableNode node : inside) {
+            all.stream().filter(other -> !inside.contains(other)).forEach(other -> {
+                node.host().cutTowards(other.host());
+                other.host().cutTowards(node.host());
+            });
         }
     }
 

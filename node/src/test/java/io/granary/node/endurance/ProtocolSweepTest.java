@@ -1,9 +1,9 @@
 package io.granary.node.endurance;
 
+import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Swept;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 
 /**
  * Whichever nodes fail at whichever moment of a protocol: when they have returned, the cluster heals and has all acknowledged writes. P1 to
@@ -16,9 +16,8 @@ class ProtocolSweepTest {
     private DurableNode r1;
     private KeyWriters writers;
 
-    @BeforeEach
-    void start() {
-        cluster = new DurableCluster(Sweep.NODE_TIMEOUT_MS);
+    private void start(String... directives) {
+        cluster = new DurableCluster(Sweep.NODE_TIMEOUT_MS, directives);
         p1 = cluster.p1;
         r1 = cluster.newReplica("R1", p1);
     }
@@ -30,6 +29,7 @@ class ProtocolSweepTest {
 
     @Swept(cases = 3)
     void slotMove() throws IOException {
+        start();
         DurableNode r2 = cluster.newReplica("R2", cluster.p2);
         sweep(p1, r1, cluster.p2, r2)
                 .step("the move begins", () -> cluster.beginsMoveTo(cluster.p2))
@@ -40,6 +40,7 @@ class ProtocolSweepTest {
     /** The old primary goes on with a history of its own. P2 stands for the voters. */
     @Swept
     void failover() throws IOException {
+        start();
         sweep(p1, r1, cluster.p2)
                 .after(() -> cluster.cutOff(p1, true))
                 .step("R1 is elected", () -> r1.view().isMine(DurableCluster.SLOT))
@@ -52,14 +53,48 @@ class ProtocolSweepTest {
 
     @Swept
     void plannedFailover() throws IOException {
+        start();
         sweep(p1, r1, cluster.p2)
                 .step("the failover begins", () -> r1.accepts("CLUSTER", "FAILOVER"))
                 .step("R1 is elected", () -> r1.view().isMine(DurableCluster.SLOT))
                 .play();
     }
 
+    /** P3 is cut off with R1, so P2 is the only other voter that knows of the exclusion. */
+    @Swept(cases = 2)
+    void exclusion() throws IOException {
+        start("--cluster-replica-exclusion", "yes", "--cluster-require-full-coverage", "no");
+        sweep(p1, r1, cluster.p2)
+                .after(() -> cluster.cutOffMachine(r1, cluster.p3))
+                .step("P1 goes on alone", this::p1IsAlone)
+                .step("P1 has acknowledged writes", () -> {
+                    writers.burst(2);
+                    return true;
+                })
+                .step("all are reachable", this::heals)
+                .play();
+    }
+
+    /** P1 has asked the voters for a new epoch in vain, and reaches them again at the moment when R1 asks for their votes. */
+    @Swept
+    void exclusionAgainstElection() throws IOException {
+        start("--cluster-replica-exclusion", "yes");
+        sweep(p1, r1, cluster.p2)
+                .after(() -> cluster.cutOff(p1, true))
+                .step("P1 reaches the voters", () -> {
+                    DurableCluster.awaitLogged("Start of election", Simulation.lines().size());
+                    cluster.cutOff(cluster.p2, false);
+                    cluster.cutOff(cluster.p3, false);
+                    return true;
+                })
+                .step("one side has won", () -> r1.view().isMine(DurableCluster.SLOT) || p1IsAlone())
+                .step("all are reachable", this::heals)
+                .play();
+    }
+
     @Swept
     void fullSync() throws IOException {
+        start();
         Sweep sweep = sweep(p1, r1);
         r1.fail(false);
         writers.overflowBacklog();
@@ -71,6 +106,7 @@ class ProtocolSweepTest {
 
     @Swept
     void rewrite() throws IOException {
+        start();
         sweep(p1, r1)
                 .step("P1 begins to rewrite", () -> p1.ask("BGREWRITEAOF").contains("started"))
                 .step("R1 begins to rewrite", () -> r1.ask("BGREWRITEAOF").contains("started"))
@@ -80,6 +116,7 @@ class ProtocolSweepTest {
 
     @Swept
     void addingAReplica() throws IOException {
+        start();
         DurableNode added = cluster.newNode("N");
         sweep(p1, r1, added)
                 .repeatedStep("all know N", () -> cluster.joins(added))
@@ -91,6 +128,7 @@ class ProtocolSweepTest {
     /** Its first slot makes the new primary a voter. */
     @Swept
     void addingAPrimary() throws IOException {
+        start();
         DurableNode added = cluster.newNode("N");
         sweep(p1, added)
                 .repeatedStep("all know N", () -> cluster.joins(added))
@@ -101,6 +139,7 @@ class ProtocolSweepTest {
     /** A primary that gives its last slot away becomes a replica, so this also removes a replica. */
     @Swept
     void removingANode() throws IOException {
+        start();
         DurableNode removed = cluster.newMember("N");
         Sweep sweep = sweep(removed, p1);
         cluster.await("N has a slot", () -> cluster.movesTo(removed));
@@ -116,6 +155,15 @@ class ProtocolSweepTest {
         cluster.await("R1 has its files", () -> hasRewritten(r1));
         writers = new KeyWriters(cluster);
         return new Sweep(cluster, writers, parties);
+    }
+
+    private boolean p1IsAlone() {
+        return p1.view().isMine(DurableCluster.SLOT) && p1.ask("INFO", "replication").contains("write_quorum_replicas:0");
+    }
+
+    private boolean heals() {
+        cluster.nodes().forEach(node -> cluster.cutOff(node, false));
+        return true;
     }
 
     private static boolean hasRewritten(DurableNode node) {

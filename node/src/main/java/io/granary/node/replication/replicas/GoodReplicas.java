@@ -54,6 +54,11 @@ final class GoodReplicas {
     }
 
     boolean matter() {
-        return settings.goodWanted() > 0;
+        return wanted() > 0;
+    }
+
+    /** How many replicas must be in sync. */
+    long wanted() {
+        return settings.goodWanted();
     }
 }

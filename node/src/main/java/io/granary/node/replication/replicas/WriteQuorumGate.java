@@ -4,9 +4,11 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.WriteQuorum;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.ChangeListener;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
@@ -62,8 +64,12 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     private final Configuration configuration;
     private final LongSetting patienceMs;
     private final TextSetting zone;
+    private final BooleanSetting exclusion;
     /** Its monitor guards it and the fields that follow. */
     private final WriteQuorum quorum = new WriteQuorum(this);
+    private final SilentReplicas silence;
+    /** Whether silence counts against a replica now. It does not while this primary is cut off itself, or serves no replica yet. */
+    private boolean excluding;
     /** The last primary that this process has followed; null if it has followed none. */
     private @Nullable NodeId predecessor;
     private boolean holding;
@@ -76,6 +82,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     /** Also false while no replica counts. */
     private volatile boolean delaysReplies;
     private volatile int counted;
+    private volatile long silentEpoch = ReplicationStatus.NO_EPOCH;
     private volatile @Nullable Shortfall shortfall;
 
     /**
@@ -102,6 +109,8 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         this.configuration = configuration;
         patienceMs = configuration.number("cluster-node-timeout");
         zone = configuration.text("availability-zone");
+        silence = new SilentReplicas(patienceMs, clock);
+        exclusion = configuration.flag("cluster-replica-exclusion");
         ChangeListener changed = () -> {
             configure();
             look();
@@ -131,6 +140,22 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     /** The number of replicas that count; 0 if this node has no write quorum. */
     public int counted() {
         return counted;
+    }
+
+    /** {@link WriteQuorum#silentEpoch}, as of the last {@link #look}. */
+    public long silentEpoch() {
+        return silentEpoch;
+    }
+
+    /** See {@link WriteQuorum#epochConfirmed}. */
+    public void epochConfirmed(long epoch) {
+        synchronized (quorum) {
+            ClusterView now = view.get();
+            if (active && now != null && now.myself().isPrimary()) {
+                quorum.epochConfirmed(now, epoch);
+                look();
+            }
+        }
     }
 
     /** As of the last {@link #look}; null if enough replicas confirm writes. */
@@ -187,8 +212,15 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
                 active = true;
                 gate.get().onWaitingForReplicas(questions::waiting);
             }
+            excluding = exclusion.value() && now.ok() && !condition.loading();
+            if (!excluding) {
+                silence.forget();
+            }
             quorum.look(now);
             counted = quorum.counted();
+            silentEpoch = quorum.silentEpoch();
+            silence.takeUncounted(quorum::counts).forEach(replica -> log.warning(
+                    "Going on without the silent replica " + replica + " until it is in sync again (cluster-replica-exclusion)"));
             questions.waiting();
             complain();
             shortfall = shortfall(now);
@@ -207,7 +239,9 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
             active = false;
             gate.get().onWaitingForReplicas(() -> { });
             quorum.end();
+            silence.forget();
             counted = 0;
+            silentEpoch = ReplicationStatus.NO_EPOCH;
             shortfall = null;
             lacks(false);
         }
@@ -294,6 +328,22 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     @Override
     public boolean countsOtherZones() {
         return mode.equals("zones");
+    }
+
+    @Override
+    public boolean isSilent(NodeId replica) {
+        if (!excluding) {
+            return false;
+        }
+        ReplicaLink link = link(replica);
+        long offset = acknowledged(replica);
+        boolean idle = link != null && offset >= stream.offset() && link.lagSeconds() < SILENT_SECONDS;
+        return silence.isSilent(replica, offset, idle);
+    }
+
+    @Override
+    public long fewestCounted() {
+        return good.wanted();
     }
 
     @Override
