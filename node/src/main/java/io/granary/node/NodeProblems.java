@@ -1,6 +1,7 @@
 package io.granary.node;
 
 import io.granary.gossip.ClusterView;
+import io.granary.node.client.ReplyGate;
 import io.granary.node.client.WriteLease;
 import io.granary.node.cluster.ClusterProblems;
 import io.granary.node.features.NodeFeature;
@@ -21,12 +22,12 @@ final class NodeProblems {
     private final Problems problems;
 
     /** @param standalonePorts how many standalone servers have a port here */
-    NodeProblems(Parts node, WriteLease lease, EventLoops loops, StandaloneServers standalone, int standalonePorts) {
+    NodeProblems(Parts node, WriteLease lease, ReplyGate gate, EventLoops loops, StandaloneServers standalone, int standalonePorts) {
         Foundation base = node.base();
         logins = new PeerLogins(node, standalonePorts > 0);
         List<ProblemSource> sources = new ArrayList<>(List.of(
                 new ProcessProblems(base, node.clients()), new StalledLoops(loops, base.clock()), new FileProblems(base, node.copies()),
-                node.storage().memoryGuard()::report, new ReplicationProblems(base, node.storage(), node.copies(), node.peers()),
+                node.storage().memoryGuard()::report, new ReplicationProblems(base, node.storage(), node.copies(), node.peers(), gate),
                 new ClusterProblems(node.peers().cluster(), lease, base.condition(), base.configuration()),
                 report -> standalone.report(report, standalonePorts), logins, new CertificateProblems(base.tls(), base.clock()),
                 node.peers().agreement()::report));

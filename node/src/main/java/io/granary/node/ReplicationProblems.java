@@ -2,6 +2,7 @@ package io.granary.node;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
+import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.LongSetting;
 import io.granary.node.problem.Effect;
@@ -11,16 +12,21 @@ import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
 import io.granary.node.replication.ReplicaFigures;
 import io.granary.node.replication.Replication;
+import io.granary.node.replication.ReplicationLog;
 import io.granary.node.replication.replicas.ReplicaLink;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.replication.replicas.WriteQuorumGate;
 import io.granary.node.system.HumanBytes;
+import io.granary.slots.Slot;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** The problems between this node and its primary or its replicas. */
 final class ReplicationProblems implements ProblemSource {
 
+    private final ReplyGate gate;
+    private final ReplicationLog history;
     private final Peers peers;
     private final Replication replication;
     private final Replicas replicas;
@@ -30,7 +36,9 @@ final class ReplicationProblems implements ProblemSource {
     private final LongSetting backlogBytes;
     private final LongSetting maxmemory;
 
-    ReplicationProblems(Foundation base, Storage storage, Copies copies, Peers peers) {
+    ReplicationProblems(Foundation base, Storage storage, Copies copies, Peers peers, ReplyGate gate) {
+        this.gate = gate;
+        history = storage.history();
         this.peers = peers;
         replication = copies.replication();
         replicas = copies.replicas();
@@ -61,10 +69,12 @@ final class ReplicationProblems implements ProblemSource {
             List<String> silent = shortfall.silent();
             String reason = silent.isEmpty() ? "no replica in another availability zone can confirm them"
                     : String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do") + " not confirm them";
-            // the other slots can be read
-            String reads = shortfall.unconfirmed() && condition.linearizable() ? " and the reads of slots with an unconfirmed write" : "";
+            boolean unreadable = condition.linearizable() && !isAnySlotConfirmed();
+            String reads = unreadable ? " and reads"
+                    : shortfall.unconfirmed() && condition.linearizable() ? " and the reads of slots with an unconfirmed write" : "";
             String refusal = peers.cluster().hindrances().exclusion();
-            (shortfall.refusing() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_QUORUM, Effect.NO_WRITES,
+            (shortfall.refusing() ? report : report.ifLasting()).addForOwnSlots(Problem.of(
+                    ProblemCode.NO_QUORUM, unreadable ? Effect.NO_SERVICE : Effect.NO_WRITES,
                     "refuses writes" + reads + ", because " + reason + " (cluster-write-quorum)"
                             + (refusal.isEmpty() ? "" : ". It excludes no replica, because " + refusal)).with(silent));
         } else if (replicas.quorum().isActive() && replicas.quorum().counted() == 0) {
@@ -87,6 +97,11 @@ final class ReplicationProblems implements ProblemSource {
                 : String.join(" and ", uncounted) + (uncounted.size() == 1 ? " does" : " do") + " not count for cluster-write-quorum";
         report.ifLasting().addForOwnSlots(Problem.of(ProblemCode.ONE_COPY, uncounted.isEmpty() ? Effect.NONE : Effect.AT_RISK,
                 "has the only copy of new writes, because " + reason).with(uncounted));
+    }
+
+    /** Without a connected replica, no part of the log is confirmed, however old it is. */
+    private boolean isAnySlotConfirmed() {
+        return history.active() ? IntStream.range(0, Slot.COUNT).anyMatch(slot -> gate.isSafe(history.endOf(slot))) : !gate.awaitsFirstReplica();
     }
 
     private void slow(ProblemReport report, String replica, long waitingBytes) {

@@ -74,7 +74,7 @@ public final class ReplyGate {
     }
 
     /** Whether the log is as safe as configured up to an offset. */
-    boolean isSafe(long offset) {
+    public boolean isSafe(long offset) {
         return isInFile(offset) && offset <= atReplicas;
     }
 
