@@ -57,8 +57,8 @@ final class Advice {
             case NODE_LOGIN -> problem.advice() + ": run " + survey.command("call", "CONFIG SET masterauth PASSWORD");
             case PAUSED -> "Wait for the end of the pause, or run " + only(node, "CLIENT UNPAUSE");
             case MEMORY_FULL -> room(node);
-            case SAVE_FAILED -> "Make room on its disk, and run " + only(node, "BGSAVE");
-            case REWRITE_FAILED -> "Make room on its disk, and run " + only(node, "BGREWRITEAOF");
+            case SAVE_FAILED -> "Make room on its disk, and run " + onAllWith(node, problem, "BGSAVE");
+            case REWRITE_FAILED -> "Make room on its disk, and run " + onAllWith(node, problem, "BGREWRITEAOF");
             case REPLICA_SLOW -> largerBuffers(node, problem.number("waiting-bytes", 0));
             case REPLICA_SMALL -> involved.stream().findFirst()
                     .map(replica -> "If its machine has free memory, run " + only(replica, "CONFIG SET maxmemory " + node.maxMemory()))
@@ -72,6 +72,11 @@ final class Advice {
 
     private String only(NodeReport node, String command) {
         return survey.command("call", command + " --only-node " + node.address());
+    }
+
+    /** One call reaches one node, or all. */
+    private String onAllWith(NodeReport node, NodeProblem problem, String command) {
+        return survey.saying(problem).size() > 1 ? survey.command("call", command) : only(node, command);
     }
 
     // ---- problems that follow from others ----
@@ -100,7 +105,7 @@ final class Advice {
                 .filter(root -> !root.problem.is(NODE_UNREACHABLE)
                         || survey.involved(root.problem).stream().anyMatch(other -> other.runs() && nodes.contains(other)))
                 .min(Comparator.comparing(root -> root.problem.is(NODE_UNREACHABLE)))
-                .map(root -> root.node.address() + " " + survey.withAddresses(root.problem.cause()) + ". " + about(root.node, root.problem));
+                .map(root -> survey.sentence(root.node, root.problem) + ". " + about(root.node, root.problem));
     }
 
     // ---- nodes that are down ----

@@ -71,13 +71,11 @@ final class NodeFindings {
         // a primary whose clients suffer speaks for the others
         Witness first = witnesses.stream().min(Comparator.comparing(this::urgency)).orElseThrow();
         List<NodeReport> nodes = witnesses.stream().map(Witness::node).distinct().toList();
-        List<NodeReport> others = nodes.stream().filter(node -> !node.equals(first.node)).toList();
-        String text = first.node.address() + " " + survey.withAddresses(statement.cause)
-                + (others.isEmpty() ? "" : " (the same on " + Phrases.addresses(others) + ")");
         boolean aboutOthers = first.problem.is(NODE_UNREACHABLE) || first.problem.is(ProblemCode.REPLICA_SLOW);
         List<String> affected = aboutOthers ? first.problem.nodes() : nodes.stream().map(node -> node.address().toString()).toList();
         SlotSet slots = witnesses.stream().map(witness -> witness.problem.slots()).reduce(SlotSet.EMPTY, SlotSet::plus);
-        findings.add(new Finding(statement.kind, text, advice.about(first.node, first.problem), affected, slots, urgency(first), first.problem));
+        findings.add(new Finding(statement.kind, survey.sentence(first.node, first.problem), advice.about(first.node, first.problem),
+                affected, slots, urgency(first), first.problem));
     }
 
     private Urgency urgency(Witness witness) {

@@ -193,6 +193,17 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return replicasOf(primary).stream().max(Comparator.comparingLong(replica -> replica.info().number("slave_repl_offset")));
     }
 
+    /** The nodes that report this problem in the same words. */
+    List<NodeReport> saying(NodeProblem problem) {
+        return reports.stream().filter(report -> report.problems().stream().anyMatch(each -> each.cause().equals(problem.cause()))).toList();
+    }
+
+    /** What a node says, and which other nodes say the same. */
+    String sentence(NodeReport node, NodeProblem problem) {
+        List<NodeReport> others = saying(problem).stream().filter(other -> !other.equals(node)).toList();
+        return node.address() + " " + withAddresses(problem.cause()) + (others.isEmpty() ? "" : " (the same on " + Phrases.addresses(others) + ")");
+    }
+
     /** The other nodes that a problem names, as far as they are members. */
     public List<NodeReport> involved(NodeProblem problem) {
         return reports.stream().filter(report -> problem.nodes().contains(report.address().toString())
