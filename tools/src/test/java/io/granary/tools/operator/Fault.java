@@ -1,0 +1,96 @@
+package io.granary.tools.operator;
+
+import io.granary.node.endurance.SimulatedServer;
+import io.granary.tools.cluster.NodeEntry;
+import java.io.IOException;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/**
+ * Something that goes wrong, and stays so until the operator acts.
+ *
+ * @param node chooses the machine, or the shard
+ * @param variant chooses between two forms: mostly whether the machine goes silent, or refuses connections
+ */
+record Fault(Kind kind, int node, boolean variant, int thenMs) {
+
+    private static final int PAUSE_MS_MAX = 4000;
+
+    enum Kind {
+        /** The node runs again when the operator starts it. */
+        KILL,
+        /** A service manager starts the node at once. */
+        RESTART,
+        PAUSE,
+        LOST_MACHINE,
+        LOST_SHARD,
+        /** All primaries but one, or the only one, are lost for good. */
+        LOST_MAJORITY,
+        /** A node reaches no other one, or only not its neighbour. */
+        PARTITION,
+        /** The disk of one node, or of all. */
+        FULL_DISK,
+        /** The nodes have a new password, but use the old one for each other. Or only one node has the new one. */
+        HALF_CHANGED_PASSWORD,
+        FULL_MEMORY,
+        /** A move of the standalone server's slot has been given up. */
+        OPEN_SLOT
+    }
+
+    static Fault random(RandomGenerator random) {
+        return new Fault(Kind.values()[random.nextInt(Kind.values().length)], random.nextInt(Short.MAX_VALUE), random.nextBoolean(),
+                random.nextBoolean() ? 0 : random.nextInt(PAUSE_MS_MAX));
+    }
+
+    void strike(Site site) {
+        List<SimulatedServer> all = site.servers();
+        SimulatedServer server = all.get(node % all.size());
+        switch (kind) {
+            case KILL -> site.kill(server, variant);
+            case RESTART -> {
+                site.kill(server, variant);
+                site.revive(server);
+            }
+            case PAUSE -> site.pause(server);
+            case LOST_MACHINE -> site.lose(server, variant);
+            case LOST_SHARD -> site.shards().get(node % site.shards().size()).forEach(each -> site.lose(each, variant));
+            case LOST_MAJORITY -> site.shards().stream().limit(Math.max(1, site.shards().size() - 1))
+                    .forEach(shard -> site.lose(shard.getFirst(), variant));
+            case PARTITION -> (variant ? all : List.of(all.get((node + 1) % all.size()))).stream().filter(other -> other != server)
+                    .forEach(other -> site.cut(server, other));
+            case FULL_DISK -> (variant ? all : List.of(server)).forEach(each -> {
+                each.fullDisk(true);
+                tell(site, each, "BGSAVE");
+            });
+            case HALF_CHANGED_PASSWORD -> (variant ? all : List.of(server)).forEach(each -> {
+                tell(site, each, "CONFIG", "SET", "requirepass", Site.NEW_PASSWORD);
+                tell(site, each, "CLIENT", "KILL", "TYPE", "replica");
+            });
+            case FULL_MEMORY -> tell(site, server, "CONFIG", "SET", "maxmemory", "1kb");
+            case OPEN_SLOT -> openFirstSlot(site);
+        }
+    }
+
+    private static void openFirstSlot(Site site) {
+        SimulatedServer owner = site.shards().getFirst().getFirst();
+        try {
+            if (site.answering().contains(owner)) {
+                NodeEntry.parseAll(Site.call(owner.port(), "CLUSTER", "NODES").text()).stream()
+                        .filter(entry -> !entry.myself() && !entry.slots().isEmpty()).findFirst()
+                        .ifPresent(target -> tell(site, owner, "CLUSTER", "SETSLOT", 0, "MIGRATING", target.id()));
+            }
+        } catch (IOException _) {
+            // an earlier fault has prevented this one
+        }
+    }
+
+    private static void tell(Site site, SimulatedServer server, Object... command) {
+        try {
+            if (site.answering().contains(server)) {
+                Site.call(server.port(), command);
+            }
+        } catch (IOException _) {
+            // an earlier fault has prevented this one
+        }
+    }
+}

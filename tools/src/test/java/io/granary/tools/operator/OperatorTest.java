@@ -1,0 +1,103 @@
+package io.granary.tools.operator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
+import io.granary.slots.Slot;
+import io.granary.tools.granary.Run;
+import io.granary.tools.operator.Clients.Experience;
+import io.granary.tools.operator.Fault.Kind;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * After some faults, the first line of {@code status} says what clients get. Its advice makes the cluster ok within a few rounds. No
+ * acknowledged write is gone then, unless a command has named the loss and asked first.
+ */
+class OperatorTest {
+
+    private static final int FAULTS_MAX = 3;
+    /** A round starts some nodes, or types one command. The removal of each lost machine takes one more. */
+    private static final int ROUNDS_MAX = 12;
+    /** The state may change between the requests of the clients and the questions of the CLI, but not so many times in a row. */
+    private static final int COMPARISONS = 3;
+    private static final Pattern UNSERVED = Pattern.compile("[Nn]o client is served(?: for ([\\d,]+) slots?)?");
+    private static final Pattern READ_ONLY = Pattern.compile("[Ww]rites are refused(?: for ([\\d,]+) slots?)?");
+    /** The part of the first line that says what clients get. */
+    private static final Pattern VERDICT = Pattern.compile("(.*?)(?:; |: |\\. |, but |$)");
+
+    @TempDir
+    private Path folders;
+
+    /** Seeds in a row take turns with the settings. */
+    @Simulated(seeds = 3)
+    void theAdviceRepairsTheCluster() throws IOException {
+        RandomGenerator random = new SplittableRandom(Simulation.seed());
+        List<Fault> faults = Stream.generate(() -> Fault.random(random)).limit(random.nextInt(1, FAULTS_MAX + 1)).toList();
+        try (Site site = new Site(folders, Setting.values()[Math.floorMod(Simulation.seed(), Setting.values().length)], random)) {
+            site.form();
+            Clients clients = new Clients(site);
+            clients.fill();
+            for (Fault fault : Simulation.steps(faults)) {
+                clients.work(site.setting().keepsAllWrites());
+                Simulation.note(fault.toString());
+                fault.strike(site);
+                Pause.ms(fault.thenMs());
+            }
+            Operator operator = new Operator(site);
+            repair(site, clients, operator);
+            clients.requireWrites(operator.givenUp());
+            Stream.of(Kind.values()).forEach(kind -> Simulation.count(kind.name(), faults.stream().anyMatch(fault -> fault.kind() == kind)));
+            Simulation.count("a loss that a command has named", !operator.givenUp().isEmpty());
+        }
+    }
+
+    private static void repair(Site site, Clients clients, Operator operator) throws IOException {
+        List<String> lines = new ArrayList<>();
+        long rounds = ROUNDS_MAX + site.servers().stream().filter(site::isLost).count();
+        while (true) {
+            Run status = truthfulStatus(site, clients, operator);
+            if (status.code() == 0 && claim(status.out()).equals(new Experience(0, 0, true)) && operator.ask("check").code() == 0) {
+                return;
+            }
+            lines.add(status.out().lines().findFirst().orElseThrow());
+            assertThat((long) lines.size()).as("the rounds of advice:%n%s%n", String.join("\n", lines)).isLessThanOrEqualTo(rounds);
+            operator.follow(status.out());
+        }
+    }
+
+    private static Run truthfulStatus(Site site, Clients clients, Operator operator) {
+        for (int comparison = 1; ; comparison++) {
+            Pause.ms(2L * site.nodeTimeoutMs());
+            Experience experience = clients.work(true);
+            Run status = operator.ask("status");
+            String line = status.out().lines().findFirst().orElseThrow();
+            // the tool cannot know the state of a node that refuses it
+            if (line.contains("this tool") || experience.equals(claim(line))) {
+                return status;
+            }
+            assertThat(comparison).as("clients get %s, but the first line says: %s", experience, line).isLessThan(COMPARISONS);
+        }
+    }
+
+    private static Experience claim(String line) {
+        String verdict = VERDICT.matcher(line.lines().findFirst().orElseThrow()).results().findFirst().orElseThrow().group(1);
+        int unserved = slots(UNSERVED.matcher(verdict));
+        int readOnly = slots(READ_ONLY.matcher(verdict));
+        return new Experience(unserved, readOnly, unserved < Slot.COUNT && readOnly < Slot.COUNT && !verdict.contains("standalone port"));
+    }
+
+    private static int slots(Matcher clause) {
+        return !clause.find() ? 0 : clause.group(1) == null ? Slot.COUNT : Integer.parseInt(clause.group(1).replace(",", ""));
+    }
+}
