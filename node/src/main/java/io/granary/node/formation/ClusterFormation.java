@@ -108,7 +108,7 @@ public final class ClusterFormation implements AutoCloseable {
                 spreadPrimaries(inSync);
             }
             underWay = false;
-            lookAfterMembers();
+            lookAfterMembers(inSync);
         } catch (InterruptedException _) {
             // the node ends
         } catch (RuntimeException | Error fault) {
@@ -248,15 +248,18 @@ public final class ClusterFormation implements AutoCloseable {
 
     /**
      * While members are unreachable, asks the seeds in growing intervals whether one of the members has moved or has joined again under
-     * another ID.
+     * another ID. A primary that was cut off meanwhile may have been replaced, so it spreads the primaries as after a start.
      */
-    private void lookAfterMembers() throws InterruptedException {
+    private void lookAfterMembers(BooleanSupplier inSync) throws InterruptedException {
         while (true) {
-            cluster.await(ClusterFormation::lacksMembers, Long.MAX_VALUE);
+            boolean led = cluster.await(ClusterFormation::lacksMembers, Long.MAX_VALUE).myself().isPrimary();
             long looksBetween = 1;
             while (lacksMembers(cluster.await(view -> !lacksMembers(view), LOOK_MS * looksBetween))) {
                 looksBetween = Math.min(LOOKS_BETWEEN_SURVEYS_MOST, looksBetween + 1);
                 findMembers();
+            }
+            if (led && !machine.isEmpty()) {
+                spreadPrimaries(inSync);
             }
         }
     }
