@@ -1,6 +1,7 @@
 package io.granary.node.endurance;
 
 import io.granary.node.endurance.feature.Feature;
+import io.granary.node.simulation.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -45,6 +46,8 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
     /** The time of a play also grows with its virtual time, so a short timeout gives more elections for it. */
     private static final List<Integer> TIMEOUTS_MS = List.of(1000, 1000, USUAL_TIMEOUT_MS);
     private static final String DATABASES = "--cluster-databases";
+    private static final String EXCLUSION = "--cluster-replica-exclusion";
+    private static final int SEEDS_PER_EXCLUSION = 3;
     private static final int PLAYS_PER_PLAIN = 3;
     private static final int PLAYS_PER_OPENING = 4;
 
@@ -67,6 +70,10 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
         if (!plain && features.stream().allMatch(Feature::worksInAnyDatabase) && random.nextBoolean()) {
             directives.addAll(List.of(DATABASES, "2"));
         }
+        // the other courses may lose a write that has only one copy
+        if (course == Course.WITH_FILES && Simulation.seed() % SEEDS_PER_EXCLUSION == 0) {
+            directives.addAll(List.of(EXCLUSION, "yes"));
+        }
         int shards = any(SHARDS, random);
         int fewest = course.reliesOnMemory() || features.stream().anyMatch(Feature::needsReplicas) ? 1 : 0;
         int replicasEach = Math.clamp(any(REPLICAS, random), fewest, NODES_MAX / shards - 1);
@@ -74,6 +81,10 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
         int nodeTimeoutMs = plain ? DEFAULT_TIMEOUT_MS : course.isPlanned() ? CALM_TIMEOUT_MS : any(TIMEOUTS_MS, random);
         return new Conditions(course, shards, replicasEach, nodeTimeoutMs, directives, any(RESTS_MS, random),
                 opens ? steps.getFirst() : null);
+    }
+
+    boolean excludesReplicas() {
+        return directives.contains(EXCLUSION);
     }
 
     /** The database that the clients use. */

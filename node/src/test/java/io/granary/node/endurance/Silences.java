@@ -147,8 +147,9 @@ final class Silences {
      */
     void force(int replica, Silence silence) {
         List<Integer> shard = cluster.shards().ofNode(replica);
-        // with a quorum, one of two replicas may lack an acknowledged write
-        if (shard.size() < 2 || shard.getFirst() == replica || cluster.conditions().course().hasQuorum() && shard.size() > 2) {
+        // with a quorum, one of two replicas may lack an acknowledged write, and so may one that is excluded
+        boolean mayLack = cluster.conditions().course().hasQuorum() && shard.size() > 2 || cluster.conditions().excludesReplicas();
+        if (shard.size() < 2 || shard.getFirst() == replica || mayLack) {
             return;
         }
         ClusterView old;

@@ -1,0 +1,80 @@
+package io.granary.tools.trial;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.slots.tier.Programs;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Some hosts with a switch between them. Each of them and the switch is a network namespace of Linux, so the network of this machine does not
+ * change, and no packet leaves them. Needs root.
+ */
+final class TestHosts implements AutoCloseable {
+
+    private final String ip = Programs.find("ip").toString();
+    private final String prefix = "granary-" + ProcessHandle.current().pid() + "-";
+    private final String ofSwitch = prefix + "switch";
+    private final List<String> namespaces = new ArrayList<>();
+    private final List<Process> processes = new ArrayList<>();
+
+    /** Creates the switch and so many hosts. */
+    void create(int hosts) throws IOException {
+        addNamespace(ofSwitch);
+        ip("-n", ofSwitch, "link", "add", "bridge0", "up", "type", "bridge");
+        for (int host = 0; host < hosts; host++) {
+            String name = prefix + host;
+            addNamespace(name);
+            ip("-n", ofSwitch, "link", "add", "port" + host, "up", "type", "veth", "peer", "name", "eth0", "netns", name);
+            ip("-n", name, "address", "add", address(host) + "/24", "dev", "eth0");
+            ip("-n", name, "link", "set", "eth0", "up");
+            ip("-n", name, "link", "set", "lo", "up");
+            connect(host);
+        }
+    }
+
+    /** An address that is reserved for documentation. */
+    static String address(int host) {
+        return "192.0.2." + (host + 1);
+    }
+
+    /** Starts a program, which ends with the hosts. */
+    void start(int host, List<String> command, Path output) throws IOException {
+        List<String> words = new ArrayList<>(List.of(ip, "netns", "exec", prefix + host));
+        words.addAll(command);
+        processes.add(new ProcessBuilder(words).redirectErrorStream(true).redirectOutput(output.toFile()).start());
+    }
+
+    /** The switch drops all packets of a host. No connection is refused or reset. */
+    void cutOff(int host) throws IOException {
+        ip("-n", ofSwitch, "link", "set", "port" + host, "nomaster");
+    }
+
+    void connect(int host) throws IOException {
+        ip("-n", ofSwitch, "link", "set", "port" + host, "master", "bridge0");
+    }
+
+    private void addNamespace(String name) throws IOException {
+        ip("netns", "add", name);
+        namespaces.add(name);
+    }
+
+    private void ip(String... arguments) throws IOException {
+        List<String> words = new ArrayList<>(List.of(ip));
+        words.addAll(List.of(arguments));
+        Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.onExit().join().exitValue()).as("%s: %s", words, output).isZero();
+    }
+
+    @Override
+    public void close() throws IOException {
+        processes.forEach(process -> process.destroyForcibly().onExit().join());
+        for (String name : namespaces) {
+            ip("netns", "delete", name);
+        }
+    }
+}
