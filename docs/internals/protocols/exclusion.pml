@@ -16,7 +16,7 @@
  *   PRIMARY_DECIDES     P goes on alone after a timeout
  *   EPOCH_IS_ENOUGH     P goes on alone as soon as it has its new epoch
  *   ANY_NEW_EPOCH       P goes on alone although it has named R in its new epoch
- *   ANSWER_BEFORE_SAVE  an ordinary answer to a ping counts as a confirmation, as that of Redis would
+ *   ANSWER_BEFORE_SAVE  W confirms what it has not stored yet, as Redis would
  *   VOTERS_TELL_LITTLE  before its vote, a voter does not tell the epochs of other primaries, as in release 0.2
  *   ONE_ROUND           P asks each question only once
  */
@@ -113,7 +113,9 @@ inline voter(n) {
         (stage == RESERVING || stage == SPREADING) && !IS_MAJORITY(confirmed, P) && IS_VOTER(n) && !CONTESTS_P(n) ->
         raised = raised | BIT(n);
         copy(knows, P, n);
-#ifndef ANSWER_BEFORE_SAVE
+#ifdef ANSWER_BEFORE_SAVE
+        saved = saved | knows & BIT(n) & ~BIT(W);
+#else
         save(n);
 #endif
         confirmed = confirmed | BIT(n);
