@@ -6,8 +6,12 @@ import io.granary.node.changes.ImplicitDeletes;
 import io.granary.node.changes.UnitLog;
 import io.granary.node.condition.OwnChanges;
 import io.granary.node.config.BooleanSetting;
+import io.granary.node.dispatch.SlotTrim;
 import io.granary.node.log.NodeLog;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Effects;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
@@ -205,6 +209,7 @@ public final class LostSlots implements AutoCloseable {
         private final IntPredicate lost;
         private final List<Long> records = new ArrayList<>();
         private long removed;
+        private boolean announced;
         /** Where the scan goes on. If each step began at 0, it would pass the buckets that the earlier ones have emptied. */
         private long cursor;
 
@@ -224,6 +229,7 @@ public final class LostSlots implements AutoCloseable {
                 }
                 for (SlotStore store : keyspace.stores(slot)) {
                     if (store.size() > 0) {
+                        announce();
                         removed += units.active() || keyspace.events().wanted() ? dropAndTell(store) : store.clear();
                         return keyspace.sizeOfSlot(slot) > 0;
                     }
@@ -231,6 +237,21 @@ public final class LostSlots implements AutoCloseable {
                 return false;
             } finally {
                 lock.unlock();
+            }
+        }
+
+        /** Without this hint, a cluster that follows this one would delete the keys until it learns of the new owner. */
+        private void announce() {
+            if (announced || !units.active()) {
+                return;
+            }
+            announced = true;
+            try (Effects hint = new Effects()) {
+                units.require(FeatureLevel.RELEASE_6, false);
+                SlotTrim.announceLoss(slot, hint);
+                units.append(hint);
+            } catch (CommandException _) {
+                // a replica runs an earlier version, Redis or Valkey
             }
         }
 

@@ -4,11 +4,13 @@ import io.granary.resp.Request;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
+import io.granary.slots.command.Effects;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.packed.IntegerText;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +19,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SlotTrim {
 
+    /** The hint with which Granary announces that the next deletions only remove the keys of a slot that another node owns now. */
+    private static final List<String> LOST = List.of("CLUSTER", "SYNCSLOTS", "CONF", "LOST-SLOT");
+
     private SlotTrim() {}
+
+    /** Adds this hint to a unit. Replicas ignore it, and apply the deletions. A cluster that follows this one keeps the keys. */
+    public static void announceLoss(int slot, Effects unit) {
+        unit.request(Effects.NO_DATABASE, LOST.size() + 1);
+        LOST.forEach(unit::arg);
+        unit.arg(Integer.toString(slot));
+    }
+
+    /** The {@linkplain #slots slots} of a request, or the slot whose loss it {@linkplain #announceLoss announces}. */
+    public static @Nullable SlotSet givenUp(Request request) {
+        boolean lost = request.count() == LOST.size() + 1 && request.is(0, LOST.getFirst())
+                && IntStream.range(1, LOST.size()).allMatch(i -> request.is(i, LOST.get(i))) && number(request, LOST.size()) >= 0;
+        return lost ? SlotSet.of((int) number(request, LOST.size())) : slots(request);
+    }
 
     /** The slots whose keys must be deleted; null if this is another request, or a malformed one. */
     public static @Nullable SlotSet slots(Request request) {

@@ -164,6 +164,7 @@ final class LostSlotsTest {
             public void wake() {}
         }).dropNow(new int[] {lost});
         assertThat(keysIn(lost)).isZero();
+        assertThat(told.removeFirst()).contains("LOST-SLOT");
         assertThat(told).hasSize(200).doesNotHaveDuplicates()
                 .contains("*2\r\n$3\r\nDEL\r\n$8\r\n{lost}:7\r\n");
     }

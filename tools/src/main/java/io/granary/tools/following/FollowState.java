@@ -96,6 +96,35 @@ public record FollowState(String source, String phase, boolean tls, String user,
         return reasons;
     }
 
+    /** The primaries that have lost the history of their copy. The cluster keeps their keys until the operator decides. */
+    public List<String> heldSources() {
+        return sourcesWith("held");
+    }
+
+    /** The primaries of which the cluster may lack keys, because their snapshot is not loaded to its end. */
+    public List<String> incompleteSources() {
+        return sourcesWith("incomplete");
+    }
+
+    private List<String> sourcesWith(String flag) {
+        List<String> sources = new ArrayList<>();
+        for (JsonNode link : document.path("links")) {
+            if (link.path(flag).asBoolean()) {
+                sources.add(link.path("source").asText());
+            }
+        }
+        return sources;
+    }
+
+    /** The bytes of snapshots that have arrived. */
+    public long bytes() {
+        long bytes = 0;
+        for (JsonNode link : document.path("links")) {
+            bytes += link.path("bytes").asLong();
+        }
+        return bytes;
+    }
+
     /** The keys copied so far. */
     public long keys() {
         return links.stream().mapToLong(link -> Math.max(0, link.keys())).sum();

@@ -183,6 +183,11 @@ public final class Follower implements AutoCloseable {
         }
     }
 
+    /** Allows a new copy from each primary that has lost the history of the present one. Returns their number. */
+    public long copyAgain() throws IOException {
+        return Long.parseLong(call(nodes.getFirst(), "CLUSTER", "FOLLOW", "COPYAGAIN").text());
+    }
+
     /** Gives up. The keys that were copied remain, unless they are to be discarded. */
     public void stop(boolean discard) throws IOException {
         if (discard) {

@@ -38,6 +38,9 @@ final class CopyProgress {
                     throw new ClusterUnhealthy("the copy has ended (" + last.phase() + ")" + String.join("", last.problems().stream()
                             .map(problem -> "; " + problem).toList()));
                 }
+                if (!last.heldSources().isEmpty()) {
+                    throw new ClusterUnhealthy(String.join("; ", last.problems()));
+                }
                 if (!last.problems().equals(problems)) {
                     problems = last.problems();
                     problems.forEach(problem -> screen.warn("granary: " + problem));
@@ -51,7 +54,7 @@ final class CopyProgress {
 
     private Work work() {
         FollowState now = last;
-        return new Work(now.share(), Amount.keys(now.keys()));
+        return new Work(now.share(), Amount.keys(now.keys()), Amount.bytes(now.bytes()));
     }
 
     /** {@code 0.2 s behind}. */

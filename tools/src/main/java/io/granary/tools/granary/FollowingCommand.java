@@ -28,17 +28,25 @@ final class FollowingCommand implements Callable<Integer> {
     @Option(names = "--discard", description = "with --stop: delete the copied keys")
     private boolean discard;
 
+    @Option(names = "--copy-again",
+            description = "replace the keys of the cluster with those of an old server that has restarted or lost changes")
+    private boolean copyAgain;
+
     @Mixin
     private ClusterOptions options = new ClusterOptions();
 
     @Override
     public Integer call() throws IOException {
         Usage.require(options.spec(), stop || !discard, "--discard needs --stop");
+        Usage.require(options.spec(), !(stop && copyAgain), "--stop and --copy-again exclude each other");
         Screen screen = options.screen();
         try (Follower follower = new Follower(options.cluster(node).members(), options.access())) {
             FollowState state = follower.state();
             if (stop) {
                 return stop(follower, state);
+            }
+            if (copyAgain) {
+                return copyAgain(follower, state);
             }
             if (screen.json()) {
                 screen.print(state.document());
@@ -52,6 +60,9 @@ final class FollowingCommand implements Callable<Integer> {
                 screen.say("The cluster has taken over from " + state.source());
                 return ExitCode.OK;
             }
+            if (!state.incompleteSources().isEmpty()) {
+                screen.say("Until the copy is complete, reads can miss keys of " + String.join(", ", state.incompleteSources()));
+            }
             FollowState now = new CopyProgress(follower, screen, node.isEmpty() ? "" : String.join(":", node)).await();
             screen.say(screen.good("The cluster follows " + now.source()) + ": " + CopyProgress.lag(now));
             now.newCopies().forEach(reason -> screen.warn("granary: " + reason));
@@ -60,8 +71,24 @@ final class FollowingCommand implements Callable<Integer> {
         }
     }
 
+    private int copyAgain(Follower follower, FollowState state) throws IOException {
+        String sources = String.join(", ", state.heldSources());
+        if (!sources.isEmpty()) {
+            options.consent().require(options.screen(), "Delete the keys that the cluster has from " + sources + ", and copy the present ones?");
+        }
+        if (sources.isEmpty() || follower.copyAgain() == 0) {
+            throw new IOException("the cluster does not wait for a new copy; nothing was changed");
+        }
+        options.screen().print(Map.of("ok", true));
+        options.screen().say("The cluster copies the keys of " + sources + " again");
+        return ExitCode.OK;
+    }
+
     private int stop(Follower follower, FollowState state) throws IOException {
         if (!state.phase().equals("none") && !state.phase().equals("ended")) {
+            if (!discard && !state.incompleteSources().isEmpty()) {
+                options.screen().warn("granary: the cluster does not have all keys of " + String.join(", ", state.incompleteSources()));
+            }
             options.consent().require(options.screen(), "Stop to follow " + state.source()
                     + (discard ? " and delete the copied keys?" : "? To follow it again, the cluster has to be empty."));
             follower.stop(discard);

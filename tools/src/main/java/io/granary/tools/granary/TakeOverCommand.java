@@ -48,6 +48,9 @@ final class TakeOverCommand implements Callable<Integer> {
                 throw new IOException(state.phase().equals("ended") ? "the cluster has taken over from " + state.source() + " already"
                         : "the cluster follows no server; granary follow OLD NEW begins it");
             }
+            if (!state.heldSources().isEmpty()) {
+                throw new ClusterUnhealthy(String.join("; ", state.problems()));
+            }
             if (state.isCopying()) {
                 throw new ClusterUnhealthy("the cluster still copies the keys of " + state.source()
                         + "; granary following shows how far it is");

@@ -45,6 +45,7 @@ class FollowThroughBreaksTest {
             assertThat(move.copies()).isEqualTo(3);
 
             move.restartOldServer();
+            move.allowNewCopy();
             move.applications().awaitWrites(20);
             move.awaitChanges();
             move.takeOver(WAIT_MS_MAX);

@@ -142,6 +142,11 @@ final class Move implements AutoCloseable {
         applications.release();
     }
 
+    /** A server that has restarted from an earlier snapshot may have lost more than its last minute. Then the cluster waits. */
+    void allowNewCopy() {
+        await().atMost(PATIENCE).until(() -> Run.of("following", cluster.any(), "--copy-again", "--yes").code() == 0 || copies() > 0);
+    }
+
     /** From now on, the server deletes an expired key only when a client asks for it. */
     void stopExpiry() throws IOException {
         server.ask("DEBUG", "SET-ACTIVE-EXPIRE", 0);

@@ -70,6 +70,23 @@ class StopFollowingTest {
     }
 
     @Simulated
+    void anOldServerThatRestartsEmptyIsCopiedOnlyOnRequest() throws IOException {
+        assertThat(Run.expecting(1, "following", any, "--copy-again", "--yes").err()).contains("does not wait for a new copy");
+        try (Connection connection = Connection.open(Address.parse(old), TIMEOUT_MS)) {
+            connection.call("CONFIG", "SET", "save", "");
+        }
+        server.node(0).stop();
+        server.node(0).start();
+
+        await().until(() -> Run.of("following", any).err().contains("--copy-again"));
+        assertThat(Run.expecting(3, "take-over", any).err()).contains("may have lost its data");
+        Run.expecting(0, "following", any, "--copy-again", "--yes");
+        try (Connection connection = Connection.open(Address.parse(any), TIMEOUT_MS)) {
+            await().until(() -> connection.text("EXISTS", "key").equals("0"));
+        }
+    }
+
+    @Simulated
     void aTakeOverMovesTheWrites() throws IOException {
         assertThat(Run.expecting(0, "take-over", any).out()).contains("The old server refuses writes");
 

@@ -32,7 +32,7 @@ public final class FollowCommands {
     private final FollowedCommand followed;
     private final Body<NodeCall> reports;
 
-    /** @param reports runs CLUSTER FOLLOW STATUS, REACHED, CHECK and TAKEOVER */
+    /** @param reports runs CLUSTER FOLLOW STATUS, REACHED, COPYAGAIN, CHECK and TAKEOVER */
     public FollowCommands(
             boolean clustered, Following following, PlanChanges plans, FollowedCommand followed, Body<NodeCall> reports) {
         this.clustered = clustered;

@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.link.UpstreamServers.Primary;
 import io.granary.node.network.ByteConnection;
 import io.granary.node.network.Login;
 import io.granary.node.replication.Handshake;
@@ -9,7 +10,6 @@ import io.granary.node.replication.Handshake.Step;
 import io.granary.node.replication.Handshake.Wish;
 import io.granary.resp.RequestEncoder;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the snapshot and the replication log of an upstream as its replica does, and writes them to files as fast as they arrive. If the
- * connection fails, it continues where the log ends. If the upstream no longer has the missing part, a new copy begins.
+ * connection fails, it continues where the log ends. If the upstream no longer has the missing part, a new copy begins, unless
+ * {@link Lineage} forbids it.
  */
 final class Intake implements AutoCloseable {
 
@@ -40,6 +41,7 @@ final class Intake implements AutoCloseable {
     private final LinkServices services;
     private final NewCopies copies;
     private final UpstreamServers servers;
+    private final Lineage lineage;
     private final Folder folder;
     private final Lag lag;
     private final Thread thread;
@@ -60,7 +62,8 @@ final class Intake implements AutoCloseable {
      * @param folder where the copies are
      * @param lag learns where the log of the upstream ends
      */
-    Intake(FollowPlan plan, UpstreamServers servers, LinkServices services, Folder folder, NewCopies copies, Lag lag) {
+    Intake(FollowPlan plan, UpstreamServers servers, Lineage lineage, LinkServices services, Folder folder, NewCopies copies, Lag lag) {
+        this.lineage = lineage;
         this.lag = lag;
         this.folder = folder;
         this.servers = servers;
@@ -113,8 +116,9 @@ final class Intake implements AutoCloseable {
     private void receive() throws IOException {
         Copy known = copy;
         boolean continues = known != null && known.isContinuable();
-        InetSocketAddress address = servers.find(continues && known != null ? known.id() : null).address();
-        try (ByteConnection upstream = services.nodes().openBytes(address, plan.tls())) {
+        Primary primary = servers.find(continues && known != null ? known.id() : null, lineage::accepts);
+        lineage.require(primary);
+        try (ByteConnection upstream = services.nodes().openBytes(primary.server().address(), plan.tls())) {
             greeted = false;
             connection = upstream;
             long askedNanos = services.clock().nanos();
@@ -123,6 +127,7 @@ final class Intake implements AutoCloseable {
             greeted = true;
             Copy present;
             if (answer instanceof Step.FullSync(String id, long offset)) {
+                lineage.admit(primary, id);
                 present = copies.begin(id, offset);
                 lag.told(offset, askedNanos);
                 copy = present;

@@ -41,6 +41,7 @@ final class Link implements AutoCloseable {
     private final Folder folder;
     private final Target target;
     private final UpstreamServers servers;
+    private final Lineage lineage = new Lineage();
     private final Intake intake;
     private final OwnerConnections connections;
     private final Lag lag = new Lag();
@@ -54,6 +55,9 @@ final class Link implements AutoCloseable {
     private volatile @Nullable SlotSet keptSlots;
     /** Why the stored state cannot be read or written, or null. */
     private volatile @Nullable String problem;
+    /** Whether the owners may lack keys, because no snapshot was loaded to its end since the slots were emptied. */
+    private volatile boolean incomplete = true;
+
     private volatile long bytesPerSecond;
     private volatile boolean closed;
 
@@ -80,7 +84,7 @@ final class Link implements AutoCloseable {
         folder = files.subfolder(shardName.isEmpty() ? "link" : shardName);
         target = new Target(plan.standaloneServer(), plan.standaloneServer() < 0 && shard.isPart());
         servers = new UpstreamServers(plan, shard, services);
-        intake = new Intake(plan, servers, services, folder, this::begin, lag);
+        intake = new Intake(plan, servers, lineage, services, folder, this::begin, lag);
         connections = new OwnerConnections(services);
         thread = Thread.ofPlatform().daemon().name("follow-steps").unstarted(() -> run(isNew));
     }
@@ -125,7 +129,12 @@ final class Link implements AutoCloseable {
 
     /** Makes the copy of the last runner the present one. Returns null if this node cannot continue it. */
     private @Nullable Copy resume(@Nullable State found) throws IOException {
-        Copy copy = open(found != null && found.copyNumber() >= plan.firstCopyNumber() ? found : null);
+        State ofPlan = found != null && found.copyNumber() >= plan.firstCopyNumber() ? found : null;
+        if (ofPlan != null) {
+            lineage.inherit(ofPlan);
+            incomplete = !ofPlan.isContinuable();
+        }
+        Copy copy = open(ofPlan);
         if (found != null) {
             servers.inherit(found.servers());
             if (copy != null) {
@@ -181,11 +190,13 @@ final class Link implements AutoCloseable {
 
     /** Sends a copy to the owners, until it is closed. */
     private void send(Copy copy, Checkpoint start, StoredLink stored) throws InterruptedException, IOException {
-        if (start.place().stage() == Stage.CLEAR) {
-            stored.write(new State(copy.number(), "", 0, 0, servers.known(), SlotCopies.text(start.copyNumbers()), ""));
-        }
-        MovedSlots moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, news, services) : null;
+        MovedSlots moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, folder, news, services) : null;
         try {
+            if (start.place().stage() == Stage.LOG) {
+                lineage.adopt(copy);
+            } else if (!awaitSnapshot(copy, start, stored)) {
+                return;
+            }
             CopySteps steps = new CopySteps(copy, target, start, moved, new LeftOut(plan.leaveOut()), new ClusterFunctions(services),
                     services, () -> owners(copy), news, checkpoint -> confirmed(copy, checkpoint, stored));
             update(copy, now -> now.sentBy(steps));
@@ -194,7 +205,7 @@ final class Link implements AutoCloseable {
             services.log().notice("This node gives up the link to " + name() + ": " + refused.refusal().text());
             if (refused.refusal() instanceof StepRefusal.Superseded) {
                 // If this node is still the runner, no other one continues this copy
-                stored.write(new State(copy.number(), "", 0, 0, servers.known()));
+                stored.write(new State(copy.number(), "", 0, 0, servers.known(), "", "", lineage.text()));
             }
             throw refused;
         } catch (CopyFailure failure) {
@@ -206,12 +217,33 @@ final class Link implements AutoCloseable {
         }
     }
 
+    /**
+     * Waits until the snapshot of a new copy can replace the keys, and then stores which slots it refills. Until then, the owners keep their
+     * keys, and a next runner finds the state of the former copy. Returns false if the copy was given up.
+     */
+    private boolean awaitSnapshot(Copy copy, Checkpoint start, StoredLink stored) throws IOException, CopyFailure {
+        String slots = SlotCopies.text(start.copyNumbers());
+        if (lineage.isEmpty()) {
+            // a shard that had no slots for a while has a state that is out of date
+            stored.write(new State(copy.number(), "", 0, 0, servers.known(), slots, "", ""));
+        }
+        SnapshotCheck check = new SnapshotCheck(new LeftOut(plan.leaveOut()), services.databases(target), () -> closed || copy.isClosed());
+        if (!check.run(Objects.requireNonNull(copy.snapshot()))) {
+            return false;
+        }
+        incomplete = true;
+        lineage.adopt(copy);
+        stored.write(new State(copy.number(), "", 0, 0, servers.known(), slots, "", lineage.text()));
+        return true;
+    }
+
     private Owners owners(Copy copy) {
         return new Owners(services.view(), owner -> connections.dial(owner, name(), copy.number()), services.allocator().get(), news);
     }
 
     /** The owners have everything up to a checkpoint. */
     private void confirmed(Copy copy, Checkpoint checkpoint, StoredLink stored) {
+        incomplete = checkpoint.place().stage() != Stage.LOG;
         update(copy, now -> now.at(checkpoint));
         connections.confirmed();
         problem = null;
@@ -220,7 +252,7 @@ final class Link implements AutoCloseable {
             try {
                 stored.update(copy.number(), services.clock().nanos(), () -> new State(
                         copy.number(), copy.id(), place.offset(), place.database(), servers.known(),
-                        SlotCopies.text(checkpoint.copyNumbers()), LastSteps.text(checkpoint.previous(), services.view().get())));
+                        SlotCopies.text(checkpoint.copyNumbers()), LastSteps.text(checkpoint.previous(), services.view().get()), lineage.text()));
             } catch (IOException reason) {
                 problem = reason.getMessage();
             }
@@ -232,6 +264,7 @@ final class Link implements AutoCloseable {
     /** Called once a second. */
     void tick() {
         intake.tick();
+        lineage.sample(services.clock().nanos());
         connections.closeAbandoned();
         PresentCopy now = present.get();
         CopySteps steps = now == null ? null : now.steps();
@@ -257,7 +290,8 @@ final class Link implements AutoCloseable {
         PresentCopy now = present.get();
         String upstream = servers.present().toString();
         if (now == null) {
-            return new LinkStatus(name(), upstream, Phase.CONNECTING, 0, -1, 0, 0, 0, -1, 0, Lag.UNKNOWN, firstProblem(null), 0, null);
+            return new LinkStatus(name(), upstream, Phase.CONNECTING, 0, -1, 0, 0, 0, -1, 0, Lag.UNKNOWN, firstProblem(null), 0, null,
+                    lineage.isHeld(), incomplete);
         }
         CopySteps steps = now.steps();
         ReceivedSnapshot snapshot = now.copy().snapshot();
@@ -266,13 +300,24 @@ final class Link implements AutoCloseable {
                 name(), upstream, now.offset() < 0 ? Phase.COPYING : Phase.FOLLOWING, steps == null ? 0 : steps.keys(),
                 now.copy().keysTotal(), snapshot == null ? 0 : snapshot.received(), snapshot == null ? 0 : snapshot.expected(),
                 bytesPerSecond, now.offset(), end, intake.streams() ? lag.ms(end, now.offset(), services.clock().nanos()) : Lag.UNKNOWN,
-                firstProblem(steps), now.repetitions(), now.repetitionReason());
+                firstProblem(steps), now.repetitions(), now.repetitionReason(), lineage.isHeld(), incomplete);
     }
 
     /** Why the link stands still. A problem with the upstream comes first. */
     private @Nullable String firstProblem(@Nullable CopySteps steps) {
         return Stream.of(intake.problem(), connections.problem(), steps == null ? null : steps.problem(), problem)
                 .filter(Objects::nonNull).findFirst().orElse(null);
+    }
+
+    /** As {@link Lineage#release}. */
+    boolean copyAgain() {
+        return lineage.release();
+    }
+
+    /** Whether the present copy has this replication ID. Offsets of different histories cannot be compared. */
+    boolean follows(String id) {
+        PresentCopy now = present.get();
+        return now != null && now.copy().id().equals(id);
     }
 
     /** Whether the link has ended by itself. */
@@ -318,6 +363,11 @@ final class Link implements AutoCloseable {
     /** The primary of the shard and its replicas. */
     List<Server> servers() {
         return servers.known();
+    }
+
+    /** As {@link UpstreamServers#promoted}. */
+    List<Server> promotedReplicas() {
+        return servers.promoted();
     }
 
     /** The upstream says which servers and slots the shard has now. */

@@ -24,12 +24,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What operators and tools ask the runner: CLUSTER FOLLOW STATUS, REACHED and TAKEOVER. Another node asks the runner, and passes on its
- * answer.
+ * What operators and tools ask the runner: the following commands. Another node asks the runner, and passes on its answer.
  *
  * <pre>
  * CLUSTER FOLLOW STATUS [HERE]                    a JSON document; with HERE only of this node
  * CLUSTER FOLLOW REACHED link offset [HERE]       1 if the cluster has everything up to this offset of the upstream
+ * CLUSTER FOLLOW COPYAGAIN [HERE]                 allows a new copy to the links that are held: their number
  * CLUSTER FOLLOW TAKEOVER [STOPPED] [HERE]        moves the writes of clients from the upstream to the cluster: a JSON document. STOPPED
  *                                                 says that no client writes to the upstream any more
  * CLUSTER FOLLOW CHECK host port [options]        what a take-over from this primary would find: a JSON document. The options are those
@@ -54,7 +54,7 @@ public final class LinkReports {
         this.services = services;
     }
 
-    /** Runs {@code CLUSTER FOLLOW STATUS}, {@code REACHED}, {@code CHECK} or {@code TAKEOVER}. */
+    /** Runs {@code CLUSTER FOLLOW STATUS}, {@code REACHED}, {@code COPYAGAIN}, {@code CHECK} or {@code TAKEOVER}. */
     public void run(NodeCall call) {
         boolean here = call.is(call.argc() - 1, HERE);
         int words = here ? call.argc() - 1 : call.argc();
@@ -68,6 +68,8 @@ public final class LinkReports {
             long offset = Arguments.integer(call.request(), 4);
             answer(call, here ? null : other, List.of("REACHED", name, Long.toString(offset)),
                     reply -> reply.integer(reached(name, offset) ? 1 : 0));
+        } else if (call.is(2, "COPYAGAIN") && words == 3) {
+            answer(call, here ? null : other, List.of("COPYAGAIN"), reply -> reply.integer(runner.copyAgain()));
         } else if (call.is(2, "TAKEOVER") && (words == 3 || words == 4 && call.is(3, STOPPED))) {
             if (here || other == null) {
                 defer(call, TAKE_OVER_MS, () -> Frame.Bulk.of(runner.takeOver(words == 4)));
@@ -96,7 +98,7 @@ public final class LinkReports {
         try (ShardWrites upstream = new ShardWrites(new Server(intended.host(), intended.port()), intended, services)) {
             Json found = new Json();
             try {
-                upstream.examine(List.of());
+                upstream.examine(List.of(), List.of());
             } catch (IOException failure) {
                 found.put("problem", failure.getMessage());
             }
@@ -159,7 +161,7 @@ public final class LinkReports {
         Frame run() throws IOException;
     }
 
-    private static void defer(NodeCall call, int answerMs, Task task) {
+    private void defer(NodeCall call, int answerMs, Task task) {
         if (call.inTransaction()) {
             throw Errors.err("Command not allowed inside a transaction");
         }
@@ -171,8 +173,11 @@ public final class LinkReports {
                 client.answer(reply -> pass(answer, reply));
             } catch (CommandException refusal) {
                 client.answer(reply -> reply.error(refusal.text()));
-            } catch (IOException | RuntimeException failure) {
+            } catch (IOException failure) {
                 client.answer(reply -> reply.error("TRYAGAIN " + failure.getMessage()));
+            } catch (RuntimeException | Error fault) {
+                services.faults().report("CLUSTER FOLLOW", fault);
+                client.answer(reply -> reply.error("ERR An internal fault; see the log of this node"));
             }
         });
     }

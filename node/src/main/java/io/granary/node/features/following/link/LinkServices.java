@@ -10,6 +10,7 @@ import io.granary.node.network.NodeConnector;
 import io.granary.node.replication.replicas.Acknowledgements;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandTable;
+import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
@@ -23,6 +24,11 @@ import java.util.function.Supplier;
 public record LinkServices(
         Supplier<ClusterView> view, Supplier<CommandTable<NodeCall>> table, Supplier<BackgroundCommands> commands,
         Acknowledgements acknowledgements, NodeConnector nodes, Supplier<ByteBufAllocator> allocator, Configuration configuration, Clock clock, Faults faults, NodeLog log) {
+
+    /** How many databases a target has. */
+    int databases(Target target) {
+        return target.isCluster() ? configuration.number("cluster-databases").intValue() : StandaloneDatabases.COUNT;
+    }
 
     /** A keyspace for commands over several slots. */
     Scratch scratch() {

@@ -20,10 +20,13 @@ import org.jspecify.annotations.Nullable;
  * @param problem why the link stands still, or null
  * @param newCopies how often this node had to copy all keys again
  * @param newCopyReason why it had to do so the last time, or null
+ * @param held whether the link waits for the operator to allow a new copy
+ * @param incomplete whether reads can miss keys, because a snapshot is not loaded to its end
  */
 record LinkStatus(
         String link, String upstream, Phase phase, long keys, long keysTotal, long bytes, long bytesTotal, long bytesPerSecond, long offset,
-        long upstreamOffset, long lagMs, @Nullable String problem, int newCopies, @Nullable String newCopyReason) {
+        long upstreamOffset, long lagMs, @Nullable String problem, int newCopies, @Nullable String newCopyReason, boolean held,
+        boolean incomplete) {
 
     private static final long UNKNOWN = -1;
 
@@ -56,6 +59,8 @@ record LinkStatus(
                 .put("problem", problem)
                 .put("newCopies", newCopies)
                 .put("newCopyReason", newCopyReason)
+                .put("held", held)
+                .put("incomplete", incomplete)
                 .toString();
     }
 }

@@ -25,8 +25,10 @@ import java.util.Set;
  *
  * <pre>
  * applied       writes; SELECT; MULTI and EXEC; changes of functions
- * passed over   all that is no write, such as PING, REPLCONF, SCRIPT LOAD and CLUSTER SETSLOT; what is {@link LeftOut}
- * new copy      of some slots after their removal at a shard; of all slots after SWAPDB and after a script that is sent as such
+ * passed over   all that is no write, such as PING, REPLCONF, SCRIPT LOAD and CLUSTER SETSLOT; what is {@link LeftOut};
+ *               FLUSHDB and SWAPDB of databases that the target does not have
+ * new copy      of some slots after their removal at a shard; of all slots after SWAPDB, after a script that is sent as such,
+ *               and after a change in a database that the target does not have
  * stop          an unknown command; a change in a standalone server inside the upstream. The status names the way out
  * </pre>
  */
@@ -37,6 +39,9 @@ final class LogSteps implements AutoCloseable {
     private static final int STEP_BYTES = 64 * 1024;
     private static final int BUFFER_BYTES_MAX = Integer.MAX_VALUE - 8;
     static final RequestLimits LIMITS = new RequestLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, 64 * 1024, Long.MAX_VALUE, true);
+
+    static final String IN_STANDALONE_SERVER = "of a standalone server inside its cluster, which cannot be followed. "
+            + "Run 'granary following --stop --discard', and move with 'granary backup' and 'granary restore'";
 
     private static final Set<String> FLUSHES = Set.of("flushall", "flushdb");
 
@@ -49,6 +54,7 @@ final class LogSteps implements AutoCloseable {
     private final SlotParts parts = new SlotParts();
     private final ManySlots manySlots;
     private final Clock clock;
+    private final int databases;
     private final RequestDecoder decoder = new RequestDecoder(LIMITS);
     private final Request request = new Request();
 
@@ -78,6 +84,7 @@ final class LogSteps implements AutoCloseable {
             LinkServices services) {
         table = services.table().get();
         clock = services.clock();
+        databases = services.databases(target);
         manySlots = new ManySlots(table, target, leftOut, owners, progress, results, services::scratch, parts);
         this.target = target;
         this.leftOut = leftOut;
@@ -166,7 +173,7 @@ final class LogSteps implements AutoCloseable {
     /** Takes the request that was just decoded. */
     private void take(int from) throws IOException, CopyFailure {
         Command<NodeCall> command = table.find(request);
-        SlotSet trimmed = target.isPart() ? SlotTrim.slots(request) : null;
+        SlotSet trimmed = target.isPart() ? SlotTrim.givenUp(request) : null;
         if (trimmed != null) {
             // the slots have moved away, or a client has emptied them. If they still belong to this upstream, they are copied again
             trimmed.forEach(progress::drop);
@@ -181,8 +188,7 @@ final class LogSteps implements AutoCloseable {
             plain = false;
         } else if (command.name().equals(StandaloneDatabases.SELECT)) {
             // the next changes would go to the wrong database
-            throw new IOException("the source has changed keys of a standalone server inside its cluster, which cannot be followed. "
-                    + "Run 'granary following --stop --discard', and move with 'granary backup' and 'granary restore'");
+            throw new IOException("the source has changed keys " + IN_STANDALONE_SERVER);
         } else if (open) {
             if (command.name().equals("EXEC")) {
                 open = false;
@@ -205,7 +211,7 @@ final class LogSteps implements AutoCloseable {
 
     /** Whether a request is a change of keys that an owner can repeat as it is. */
     private boolean isChange(Command<NodeCall> command) {
-        return command.is(CommandFlag.WRITE) && command.group() != Group.SCRIPTING && !leftOut.hasCommand(request)
+        return command.is(CommandFlag.WRITE) && command.group() != Group.SCRIPTING && !leftOut.hasCommand(request) && database < databases
                 && !exceedsSlots(command) && !(target.isCluster() && command.is(CommandFlag.WHOLE_KEYSPACE));
     }
 
@@ -223,7 +229,8 @@ final class LogSteps implements AutoCloseable {
         }
         long position = position();
         Outlet owner = owners.of(toSlot);
-        owner.begin(toSlot, database, progress.copyNumber(toSlot), progress.previous(toSlot), position);
+        // FLUSHALL may come in any database
+        owner.begin(toSlot, database < databases ? database : 0, progress.copyNumber(toSlot), progress.previous(toSlot), position);
         owner.write(buffer, from, decoded - from);
         progress.sent(toSlot, position);
     }
@@ -250,7 +257,7 @@ final class LogSteps implements AutoCloseable {
 
     /** Adds a request to the parts of its slots. */
     private void divide(Command<NodeCall> command, int from) throws IOException, CopyFailure {
-        if (target.isPart() && SlotTrim.slots(request) != null) {
+        if (target.isPart() && SlotTrim.givenUp(request) != null) {
             return;
         }
         if (command.name().equals("SELECT")) {
@@ -262,10 +269,13 @@ final class LogSteps implements AutoCloseable {
                 throw new CopyFailure("the source sends scripts instead of their changes; from Redis 5 on, "
                         + "CONFIG SET lua-replicate-commands yes changes this there");
             }
-        } else if (!command.is(CommandFlag.WRITE) || leftOut.hasCommand(request)) {
+        } else if (!command.is(CommandFlag.WRITE) || leftOut.hasCommand(request) || changesOnlyEmptyDatabases(command)) {
             return;
+        } else if (database >= databases && !command.is(CommandFlag.WHOLE_KEYSPACE)) {
+            // the next snapshot can be used when these keys are gone again
+            throw new CopyFailure("the source has written keys " + SnapshotCheck.inMissingDatabase(database));
         } else if (target.slotOf(request, command) >= 0 && !exceedsSlots(command)) {
-            parts.add(target.slotOf(request, command), database, buffer, from, decoded - from);
+            parts.add(target.slotOf(request, command), database < databases ? database : 0, buffer, from, decoded - from);
         } else if (FLUSHES.contains(command.fullName())) {
             // an owner takes no transaction with it
             parts.send(Place.position(base + from), owners, progress);
@@ -284,6 +294,20 @@ final class LogSteps implements AutoCloseable {
             parts.send(Place.position(base + from), owners, progress);
             stops |= manySlots.run(new RequestsAhead.Log(buffer, filled, base), from, database, position(), clock.unixMs());
         }
+    }
+
+    /** A database that the target does not have is empty at the upstream: its first key would have ended the copy. */
+    private boolean changesOnlyEmptyDatabases(Command<NodeCall> command) {
+        return switch (command.name()) {
+            case "FLUSHDB" -> database >= databases;
+            case "SWAPDB" -> isMissingDatabase(1) && isMissingDatabase(2);
+            default -> false;
+        };
+    }
+
+    private boolean isMissingDatabase(int argument) {
+        String number = request.toText(argument, SHOWN_CHARS);
+        return number.matches("\\d{1,9}") && Integer.parseInt(number) >= databases;
     }
 
     @Override

@@ -9,7 +9,6 @@ import io.granary.node.features.following.link.UpstreamSlots.Value;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
-import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -22,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * 1. read the slot from the upstream, together with the offset ({@link UpstreamSlots})
  * 2. send the log up to this offset, without the slot
- * 3. empty the slot for a copy with a new number, and send its keys
+ * 3. when all its keys have arrived ({@link ReceivedSlot}), empty the slot for a copy with a new number, and send its keys
  * 4. send the log after the offset, with the slot
  * </pre>
  *
@@ -47,6 +46,7 @@ final class MovedSlots {
     private final Supplier<SlotSet> owned;
     private final CopyNumbers copyNumbers;
     private final Copy copy;
+    private final Folder folder;
     private final Signal news;
     private final LinkServices services;
     private final LeftOut leftOut;
@@ -64,13 +64,14 @@ final class MovedSlots {
      * @param owned the slots that the primary owns at present
      */
     MovedSlots(
-            FollowPlan plan, UpstreamServers servers, Supplier<SlotSet> owned, CopyNumbers copyNumbers, Copy copy, Signal news,
-            LinkServices services) {
+            FollowPlan plan, UpstreamServers servers, Supplier<SlotSet> owned, CopyNumbers copyNumbers, Copy copy, Folder folder,
+            Signal news, LinkServices services) {
         this.plan = plan;
         this.servers = servers;
         this.owned = owned;
         this.copyNumbers = copyNumbers;
         this.copy = copy;
+        this.folder = folder;
         this.news = news;
         this.services = services;
         leftOut = new LeftOut(plan.leaveOut());
@@ -193,25 +194,19 @@ final class MovedSlots {
 
     /** No checkpoint is made meanwhile, so none has only a part of the slot. */
     private void send(int slot, UpstreamSlots upstream, Owners owners, Progress progress) throws IOException, CopyFailure, UpstreamFailure {
+        // before the keys arrive: if the slot moves on meanwhile, the copy of its next owner has to win
         long copyNumber = copyNumbers.next();
-        owners.of(slot).clear(slot, copyNumber);
-        progress.take(slot, copyNumber);
-        try (SnapshotBatch batch = new SnapshotBatch()) {
-            int database = 0;
+        try (ReceivedSlot received = new ReceivedSlot(folder)) {
             for (Value value = read(upstream::nextValue); value != null; value = read(upstream::nextValue)) {
-                if (batch.isFull() || value.database() != database) {
-                    batch.send(database, progress.previous(slot) + 1, owners, progress);
-                    database = value.database();
-                }
                 String module = DumpPayload.moduleType(value.payload());
                 if (module == null || !leftOut.hasType(module)) {
-                    Requests.restore(batch.request(slot), MemorySegment.ofArray(value.key()), value.payload(), value.expiryMs());
+                    received.add(value);
                 }
             }
-            batch.send(database, progress.previous(slot) + 1, owners, progress);
-        } catch (UpstreamFailure failure) {
-            progress.drop(slot);
-            throw failure;
+            received.flush();
+            owners.of(slot).clear(slot, copyNumber);
+            progress.take(slot, copyNumber);
+            received.send(slot, owners, progress);
         }
     }
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param confirmed the checkpoint up to which the owners have everything; at first, the beginning of the copy
  * @param complete the slots for which the owners have confirmed this to this runner
- * @param steps what sends the copy; null until that has begun
+ * @param steps what sends the copy; null until its snapshot has arrived
  * @param repetitions how often this link had to copy all keys again before this copy
  * @param repetitionReason why it had to do so the last time, or null
  */
@@ -43,12 +43,7 @@ record PresentCopy(
 
     /** Whether the owners could confirm more without further bytes from the upstream. */
     boolean awaitsOwners() {
-        ReceivedSnapshot snapshot = copy.snapshot();
-        return switch (confirmed.place().stage()) {
-            case CLEAR -> true;
-            case SNAPSHOT -> snapshot != null && snapshot.isComplete();
-            case LOG -> offset() < copy.log().end();
-        };
+        return steps != null && offset() < copy.log().end();
     }
 
     /** The bytes that have arrived, plus the offset at which the log begins. */

@@ -2,6 +2,7 @@ package io.granary.node.features.following.link;
 
 import io.granary.node.network.ByteConnection;
 import io.granary.persistence.disk.Disk;
+import io.granary.persistence.rdb.RdbReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
@@ -9,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * The file with the snapshot of an upstream. One thread receives it as fast as the upstream sends. Another thread reads it meanwhile, and
+ * The file with the snapshot of an upstream. One thread receives it as fast as the upstream sends. Another thread checks it meanwhile, and
  * waits for what has not arrived.
  */
 final class ReceivedSnapshot implements AutoCloseable {
@@ -111,6 +112,17 @@ final class ReceivedSnapshot implements AutoCloseable {
     /** Reads from the beginning. The caller closes the channel. */
     ReadableByteChannel reading() throws IOException {
         return new Reading(disk.open(file));
+    }
+
+    /** Waits for the first bytes. Returns the length for an {@link RdbReader}. */
+    long awaitLength() throws IOException {
+        awaitMore(0);
+        return expected > 0 ? expected : RdbReader.UNKNOWN_LENGTH;
+    }
+
+    /** Waits until the snapshot is complete. */
+    void awaitEnd() throws IOException {
+        awaitMore(Long.MAX_VALUE);
     }
 
     private final class Reading implements ReadableByteChannel {

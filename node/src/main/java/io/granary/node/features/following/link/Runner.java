@@ -31,6 +31,7 @@ public final class Runner implements AutoCloseable {
     private final LinkServices services;
     private final Folder folder;
     private final TakeOver takeOver;
+    private final TakeOverRecovery recovery;
     private final Signal news = new Signal();
     private final Thread thread = Thread.ofPlatform().daemon().name("follow").unstarted(this::run);
     private volatile @Nullable FollowPlan plan;
@@ -59,7 +60,9 @@ public final class Runner implements AutoCloseable {
     public Runner(LinkServices services, Disk disk, Path folder, Supplier<@Nullable FollowPlan> inForce, Predicate<FollowPlan> end) {
         this.services = services;
         this.folder = new Folder(disk, folder);
-        takeOver = new TakeOver(services, inForce, end, () -> closed);
+        Decision decision = new Decision(services, inForce, end, () -> closed);
+        recovery = new TakeOverRecovery(services, decision, () -> closed);
+        takeOver = new TakeOver(services, decision, recovery, () -> closed);
         wantedNanos = services.clock().nanos();
     }
 
@@ -108,7 +111,7 @@ public final class Runner implements AutoCloseable {
         UpstreamTopology present = topology;
         if (present == null || !latest.equals(followed)) {
             keepOnly(Set.of());
-            reasonToWait = takeOver.reasonToWait(latest);
+            reasonToWait = recovery.reasonToWait(latest);
             if (reasonToWait != null) {
                 return;
             }
@@ -145,7 +148,7 @@ public final class Runner implements AutoCloseable {
         }
         if (ticks) {
             storeServers(latest, present.known());
-            takeOver.poll(latest, links.values().stream().map(Link::servers).toList());
+            recovery.poll(latest, links.values().stream().map(Link::servers).toList());
         }
     }
 
@@ -239,6 +242,15 @@ public final class Runner implements AutoCloseable {
             throw new IOException("this node does not follow all primaries of the source at this moment");
         }
         return takeOver.run(latest, all, writersStopped);
+    }
+
+    /** Allows a new copy to each link that is held. Returns their number. */
+    int copyAgain() {
+        int released = 0;
+        for (Link link : links.values()) {
+            released += link.copyAgain() ? 1 : 0;
+        }
+        return released;
     }
 
     /** Why this node has no links although it is the runner, or null. */

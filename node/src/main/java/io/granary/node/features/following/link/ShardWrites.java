@@ -7,6 +7,7 @@ import io.granary.resp.Frame;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The part of a take-over at one primary of the upstream and at its replicas. A <i>gap</i> is a way in which these servers could still
@@ -55,8 +56,9 @@ final class ShardWrites implements AutoCloseable {
      * Finds the gaps and the warnings, and changes nothing. Fails if a take-over would fail.
      *
      * @param remembered the servers that the shard has had recently
+     * @param promoted the replicas that were promoted before that
      */
-    void examine(List<Server> remembered) throws IOException {
+    void examine(List<Server> remembered, List<Server> promoted) throws IOException {
         List<String> indexes = primary.indexes();
         if (indexes == null) {
             warnings.add("the cluster does not copy the definitions of search indexes, and cannot name them, because the user may not run "
@@ -66,9 +68,12 @@ final class ShardWrites implements AutoCloseable {
                     + ". After the take-over, create those that FT._LIST does not show, with their aliases, synonyms and dictionaries");
         }
         connectToReplicas();
+        requireOnePrimary(remembered);
+        promoted.stream().filter(this::isPromoted).forEach(server -> gaps.add(server + " was a replica of " + primary.server()
+                + ", and is a primary now. The cluster does not get its writes"));
         // no gap, because a failover or the operator may have removed the server
         missing(remembered).forEach(server -> warnings.add(server + " is not connected to " + primary.server()
-                + " as a replica now, so a take-over does not make it refuse writes. Shut it down if it is still in use"));
+                + " as a replica now, so a take-over does not make it refuse writes. Make sure that no application writes there"));
         for (UpstreamWrites each : servers) {
             try {
                 each.prepareRefusal();
@@ -82,10 +87,27 @@ final class ShardWrites implements AutoCloseable {
                 warnings.add(each.server() + " has no configuration file, so after a take-over it refuses writes only until it restarts");
             }
         }
-        primary.rehearsePause();
+        String unpaused = primary.rehearsePause();
+        if (unpaused != null) {
+            gaps.add(primary.server() + " does not allow CLIENT PAUSE in a transaction, so it cannot let writes wait (" + unpaused + ")");
+        }
         primary.probe().stream().filter(reply -> reply.isError() && !isRefusal(reply)).findFirst().ifPresent(error -> gaps.add(
                 primary.server() + " does not allow DEL and EVAL of a key granary:probe:*, which prove that it refuses writes ("
                         + error.text().strip() + ")"));
+    }
+
+    /** After a failover by Sentinel, the former primary keeps its role for some seconds, while the applications write to the new one. */
+    private void requireOnePrimary(List<Server> remembered) throws IOException {
+        for (Server server : unreached(Stream.concat(remembered.stream(), listedReplicas().stream()).distinct().toList())) {
+            if (isPromoted(server)) {
+                throw new IOException("the old side has two primaries: the replica " + server + " was promoted, and the cluster still follows "
+                        + primary.server() + ". Try again when one of them is a replica of the other, or is shut down");
+            }
+        }
+    }
+
+    private boolean isPromoted(Server server) {
+        return UpstreamServers.isPromoted(server, primary.id(), plan, services);
     }
 
     private void connectToReplicas() {
@@ -141,7 +163,7 @@ final class ShardWrites implements AutoCloseable {
 
     /** The replicas come last, so that none of them refuses writes unless its primary does. */
     void refuse() throws IOException {
-        if (primary.pausesOnlyWrites()) {
+        if (!primary.pausesEverything()) {
             offset = primary.refuse();
         }
         for (UpstreamWrites replica : replicas()) {

@@ -16,7 +16,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.ReadableByteChannel;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the keys of a snapshot to the owners of their slots, in batches. A batch has the keys of one database. The batches depend on the
@@ -40,9 +39,6 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     private long batches;
     private int database;
     private volatile long keys;
-    /** The last type of a module that is neither known nor left out. */
-    private @Nullable String missingType;
-
     /**
      * @param from the place from which the copy continues
      * @param slots those that the copy had at its beginning
@@ -66,19 +62,16 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     /**
      * Sends the snapshot. Returns the place after it.
      *
-     * @throws CopyFailure if the snapshot cannot be read. Another one may be readable, when the operator has deleted a key
+     * @throws CopyFailure if the file has been damaged since its {@link SnapshotCheck}
      */
     Place run(ReceivedSnapshot snapshot) throws IOException, CopyFailure {
-        long length = snapshot.expected() > 0 ? snapshot.expected() : RdbReader.UNKNOWN_LENGTH;
-        try (ReadableByteChannel file = snapshot.reading(); RdbReader reader = new RdbReader(file, length, true, _ -> true)) {
+        try (ReadableByteChannel file = snapshot.reading(); RdbReader reader = new RdbReader(file, snapshot.awaitLength(), true, _ -> true)) {
             reader.read(this);
         } catch (RdbException unreadable) {
             if (closed.getAsBoolean()) {
                 throw unreadable;
             }
-            String advice = ". To copy everything else, run 'granary following --stop --discard', and then 'granary follow' with "
-                    + "--leave-out " + missingType;
-            throw new CopyFailure(unreadable.reason() + (missingType == null ? "" : advice));
+            throw new CopyFailure(unreadable.reason());
         }
         endBatch();
         return Place.inLog(offset, 0);
@@ -125,9 +118,7 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
 
     @Override
     public boolean leavesOut(String moduleType) {
-        boolean leaves = leftOut.hasType(moduleType);
-        missingType = leaves ? null : moduleType;
-        return leaves;
+        return leftOut.hasType(moduleType);
     }
 
     private void endBatch() throws IOException {

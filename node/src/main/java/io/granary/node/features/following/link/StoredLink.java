@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class StoredLink implements AutoCloseable {
 
     private static final long UPDATE_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final List<String> FIELDS = List.of("term", "id", "offset", "database", "servers", "slots", "last");
+    private static final List<String> FIELDS = List.of("term", "id", "offset", "database", "servers", "slots", "last", "lineage");
     private static final Pattern SHARD = Pattern.compile("(" + UpstreamShard.PREFIX + "[0-9a-f-]+)term");
 
     /**
@@ -34,12 +34,13 @@ final class StoredLink implements AutoCloseable {
      * @param servers the primary and the replicas of the upstream
      * @param slots the numbers of the copies of the slots, as {@link SlotCopies} writes them
      * @param last the last step of each owner, as {@link LastSteps} writes them
+     * @param lineage as {@link Lineage#text} writes it
      */
-    record State(long copyNumber, String id, long offset, int database, List<Server> servers, String slots, String last) {
+    record State(long copyNumber, String id, long offset, int database, List<Server> servers, String slots, String last, String lineage) {
 
         /** A state without slots. */
         State(long copyNumber, String id, long offset, int database, List<Server> servers) {
-            this(copyNumber, id, offset, database, servers, "", "");
+            this(copyNumber, id, offset, database, servers, "", "", "");
         }
 
         boolean isContinuable() {
@@ -70,14 +71,16 @@ final class StoredLink implements AutoCloseable {
 
     /** The stored state; null if the link has not begun. */
     @Nullable State read() throws IOException {
-        Frame found = run(bytes("HMGET"), key, fields[0], fields[1], fields[2], fields[3], fields[4], fields[5], fields[6]);
+        Frame found = run(bytes("HMGET"), key, fields[0], fields[1], fields[2], fields[3], fields[4], fields[5], fields[6], fields[7]);
         List<Frame> values = found.items();
-        if (values.stream().anyMatch(Frame.Null.class::isInstance)) {
+        // 0.2.0 does not write the last field
+        if (values.stream().limit(FIELDS.size() - 1L).anyMatch(Frame.Null.class::isInstance)) {
             return null;
         }
         return new State(
                 Long.parseLong(values.get(0).text()), values.get(1).text(), Long.parseLong(values.get(2).text()),
-                Integer.parseInt(values.get(3).text()), servers(values.get(4).text()), values.get(5).text(), values.get(6).text());
+                Integer.parseInt(values.get(3).text()), servers(values.get(4).text()), values.get(5).text(), values.get(6).text(),
+                values.get(7) instanceof Frame.Null ? "" : values.get(7).text());
     }
 
     /** The names of the links to shards of a cluster that have a state. */
@@ -102,8 +105,7 @@ final class StoredLink implements AutoCloseable {
         run(bytes("HSET"), key, fields[0], bytes(Long.toString(state.copyNumber())), fields[1], bytes(state.id()),
                 fields[2], bytes(Long.toString(state.offset())), fields[3], bytes(Integer.toString(state.database())),
                 fields[4], bytes(String.join(" ", state.servers().stream().map(Server::toString).toList())), fields[5],
-                bytes(state.slots()),
-                fields[6], bytes(state.last()));
+                bytes(state.slots()), fields[6], bytes(state.last()), fields[7], bytes(state.lineage()));
     }
 
     /** Writes the state of a copy if it has changed, but not more often than once a second. */

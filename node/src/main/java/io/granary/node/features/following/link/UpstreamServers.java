@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -55,6 +57,33 @@ final class UpstreamServers {
         }
     }
 
+    /** A server with the role of a primary, and its reply to INFO. */
+    record Primary(Server server, Map<String, String> facts) {
+
+        /** Its replication ID. */
+        String id() {
+            return facts.getOrDefault("master_replid", "");
+        }
+
+        /** Up to which offset it has the history with a replication ID; -1 if it does not know the ID. */
+        long endOf(String history) {
+            if (history.equals(id())) {
+                return number("master_repl_offset");
+            }
+            return history.equals(facts.get("master_replid2")) ? Math.max(0, number("second_repl_offset") - 1) : -1;
+        }
+
+        /** Whether it was a replica of the server with a replication ID. */
+        boolean succeeds(String history) {
+            return !history.equals(id()) && endOf(history) >= 0;
+        }
+
+        private long number(String field) {
+            String text = facts.getOrDefault(field, "");
+            return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
+        }
+    }
+
     private final FollowPlan plan;
     private final LinkServices services;
     /** The server that the upstream, or the operator, has named as the primary. It need not know the replication ID of the copy. */
@@ -65,6 +94,9 @@ final class UpstreamServers {
     /** When each server was last named by the primary. */
     @GuardedBy("this")
     private final Map<Server, Long> seenNanos = new LinkedHashMap<>();
+
+    /** The forgotten servers that were primaries with the history of the present one at that time. */
+    private final Set<Server> promoted = new CopyOnWriteArraySet<>();
 
     UpstreamServers(FollowPlan plan, UpstreamShard shard, LinkServices services) {
         this.plan = plan;
@@ -98,12 +130,19 @@ final class UpstreamServers {
         return known;
     }
 
+    /** The replicas that were promoted some time ago, while the present primary went on. */
+    List<Server> promoted() {
+        return List.copyOf(promoted);
+    }
+
     /**
      * Finds the present primary.
      *
      * @param id the replication ID of the copy, which the primary has to know; null for a new copy
+     * @param accepted the primaries to prefer. The named one may have restarted without its data, after a replica has taken its place
      */
-    Server find(@Nullable String id) throws IOException {
+    Primary find(@Nullable String id, Predicate<Primary> accepted) throws IOException {
+        Primary other = null;
         List<String> reasons = new ArrayList<>();
         Set<Server> asked = new LinkedHashSet<>();
         List<Server> open = new ArrayList<>(known);
@@ -120,14 +159,21 @@ final class UpstreamServers {
                     if (primary != null) {
                         open.addFirst(primary);
                     }
-                } else if (id == null || server.equals(named) || id.equals(facts.get("master_replid"))
-                        || id.equals(facts.get("master_replid2"))) {
-                    remember(server, facts);
-                    return server;
+                    continue;
+                }
+                Primary found = new Primary(server, facts);
+                if (id == null || server.equals(named) || found.endOf(id) >= 0) {
+                    if (accepted.test(found)) {
+                        return remember(found);
+                    }
+                    other = other == null ? found : other;
                 }
             } catch (IOException failure) {
                 reasons.add(server + ": " + failure.getMessage());
             }
+        }
+        if (other != null) {
+            return remember(other);
         }
         throw new IOException("no primary of the source was found (" + String.join("; ", reasons) + ")");
     }
@@ -136,10 +182,10 @@ final class UpstreamServers {
     long poll() {
         Server primary = present();
         shuttingDown = false;
-        try (NodeConnection connection = open(primary)) {
+        try (NodeConnection connection = open(primary, plan, services)) {
             Map<String, String> facts = facts(connection.order(ANSWER_MS, "INFO"));
             if ("master".equals(facts.get("role"))) {
-                remember(primary, facts);
+                remember(new Primary(primary, facts));
                 shuttingDown = facts.containsKey("shutdown_in_milliseconds");
                 long end = Long.parseLong(facts.getOrDefault("master_repl_offset", "-1"));
                 if (end == 0) {
@@ -170,12 +216,12 @@ final class UpstreamServers {
     }
 
     private Map<String, String> ask(Server server, String section) throws IOException {
-        try (NodeConnection connection = open(server)) {
+        try (NodeConnection connection = open(server, plan, services)) {
             return facts(connection.order(ANSWER_MS, "INFO", section));
         }
     }
 
-    private NodeConnection open(Server server) throws IOException {
+    private static NodeConnection open(Server server, FollowPlan plan, LinkServices services) throws IOException {
         return services.nodes().openServer(server.address(), plan.tls(), new Login(plan.username(), plan.password()));
     }
 
@@ -192,16 +238,36 @@ final class UpstreamServers {
                 .map(fact -> Server.of(field(fact.getValue(), "ip"), field(fact.getValue(), "port"))).filter(Objects::nonNull).toList();
     }
 
-    private synchronized void remember(Server primary, Map<String, String> facts) {
+    private synchronized Primary remember(Primary primary) {
         long now = services.clock().nanos();
         known.forEach(server -> seenNanos.putIfAbsent(server, now));
-        Set<Server> all = new LinkedHashSet<>(List.of(primary));
-        all.addAll(replicas(facts));
+        Set<Server> all = new LinkedHashSet<>(List.of(primary.server()));
+        all.addAll(replicas(primary.facts()));
         all.add(named);
         all.forEach(server -> seenNanos.put(server, now));
         seenNanos.values().removeIf(seen -> now - seen > FORGOTTEN_NANOS);
         all.addAll(seenNanos.keySet());
+        promoted.removeAll(all);
+        known.stream().filter(server -> !all.contains(server))
+                .forEach(server -> Thread.ofVirtual().name("follow-servers").start(() -> notePromotion(server, primary.id())));
         known = all.stream().limit(KNOWN_MAX).toList();
+        return primary;
+    }
+
+    private void notePromotion(Server forgotten, String history) {
+        if (isPromoted(forgotten, history, plan, services) && promoted.size() < KNOWN_MAX) {
+            promoted.add(forgotten);
+        }
+    }
+
+    /** Whether a server answers as a primary that was a replica of the one with a replication ID. */
+    static boolean isPromoted(Server server, String history, FollowPlan plan, LinkServices services) {
+        try (NodeConnection connection = open(server, plan, services)) {
+            Map<String, String> facts = facts(connection.order(ANSWER_MS, "INFO", "replication"));
+            return "master".equals(facts.get("role")) && new Primary(server, facts).succeeds(history);
+        } catch (IOException _) {
+            return false;
+        }
     }
 
     /** A part of {@code ip=127.0.0.1,port=6380,state=online}. */

@@ -46,6 +46,12 @@ final class UpstreamWrites implements AutoCloseable {
     /** The slots that the server owned at the last offset; null if it is no cluster. */
     private @Nullable SlotSet slots;
 
+    /** The replication ID at the last offset. */
+    private String id;
+
+    /** False if the server does not allow the requests of a pause. */
+    private boolean pauses = true;
+
     UpstreamWrites(Server server, FollowPlan plan, LinkServices services) throws IOException {
         this.server = server;
         connection = services.nodes().openServer(server.address(), plan.tls(), new Login(plan.username(), plan.password()));
@@ -55,6 +61,7 @@ final class UpstreamWrites implements AutoCloseable {
             connection.close();
             throw e;
         }
+        id = facts.getOrDefault("master_replid", "");
         version = version(facts.get("redis_version"));
         String kind = version >= 500 ? "replicas" : "slaves";
         replicas = "min-" + kind + "-to-write";
@@ -82,9 +89,14 @@ final class UpstreamWrites implements AutoCloseable {
         return "slave".equals(facts.get("role")) && Objects.equals(facts.get("master_replid"), other.facts.get("master_replid"));
     }
 
-    /** Whether a pause concerns only writes, and can be ended. Before Redis 6.2, the server answers nothing during a pause. */
-    boolean pausesOnlyWrites() {
-        return version >= 602;
+    /** Before Redis 6.2, the server answers nothing during a pause, and cannot end it. */
+    boolean pausesEverything() {
+        return pauses && version < 602;
+    }
+
+    /** The replication ID of the server when it told the end of its log last. */
+    String id() {
+        return id;
     }
 
     /** Before Redis 7, scripts write although the server has too few replicas. */
@@ -147,9 +159,16 @@ final class UpstreamWrites implements AutoCloseable {
         return Integer.parseInt(words.getLast().text());
     }
 
-    /** Sends what {@link #pause} sends, with a time of 0. */
-    void rehearsePause() throws IOException {
-        offsetAfter(List.<String[]>of(pauseRequest(0)));
+    /** Sends what {@link #pause} sends, with a time of 0. Returns why the server cannot pause, or null. Fails if it has another problem. */
+    @Nullable String rehearsePause() throws IOException {
+        try {
+            offsetAfter(List.<String[]>of(pauseRequest(0)));
+            return null;
+        } catch (IOException refusal) {
+            pauses = false;
+            offsetAfter(List.of());
+            return String.valueOf(refusal.getMessage()).strip();
+        }
     }
 
     /** The replies to a plain write and to a script that writes. Both delete a key that does not exist. Writes must not be paused. */
@@ -170,8 +189,10 @@ final class UpstreamWrites implements AutoCloseable {
      */
     long pause(int ms) throws IOException {
         List<String[]> requests = new ArrayList<>();
-        requests.add(pauseRequest(ms));
-        if (!pausesOnlyWrites()) {
+        if (pauses) {
+            requests.add(pauseRequest(ms));
+        }
+        if (pausesEverything()) {
             requests.addAll(refusal);
         }
         return offsetAfter(requests);
@@ -179,7 +200,7 @@ final class UpstreamWrites implements AutoCloseable {
 
     private String[] pauseRequest(int ms) {
         String time = Integer.toString(ms);
-        return pausesOnlyWrites() ? new String[] {"CLIENT", "PAUSE", time, "WRITE"} : new String[] {"CLIENT", "PAUSE", time};
+        return pausesEverything() ? new String[] {"CLIENT", "PAUSE", time} : new String[] {"CLIENT", "PAUSE", time, "WRITE"};
     }
 
     /**
@@ -200,39 +221,54 @@ final class UpstreamWrites implements AutoCloseable {
         }
     }
 
-    /** Runs requests in a transaction, and returns the end of the replication log after them. */
+    /** Runs requests, and returns the end of the replication log after them. Without a pause, no client writes, so they need no transaction. */
     private long offsetAfter(List<String[]> requests) throws IOException {
         // Valkey has no redis_mode
         boolean clustered = "1".equals(facts.get("cluster_enabled"));
+        List<String[]> all = new ArrayList<>(requests);
+        all.add(clustered ? new String[] {"CLUSTER", "NODES"} : new String[] {"PING"});
+        all.add(new String[] {"INFO", "replication"});
+        List<Frame> results = pauses ? inTransaction(all) : oneByOne(all);
+        for (Frame result : results) {
+            if (result.isError()) {
+                throw new IOException(server + ": " + result.text());
+            }
+        }
+        slots = clustered ? UpstreamTopology.own(results.get(requests.size()).text()) : null;
+        Map<String, String> replication = UpstreamServers.facts(results.getLast().text());
+        if (!"master".equals(replication.get("role"))) {
+            throw new IOException(server + " is no longer a primary");
+        }
+        id = replication.getOrDefault("master_replid", "");
+        return Long.parseLong(replication.getOrDefault("master_repl_offset", "0"));
+    }
+
+    private List<Frame> inTransaction(List<String[]> requests) throws IOException {
         connection.order("MULTI");
         try {
             for (String[] request : requests) {
                 connection.order(request);
             }
-            connection.order(clustered ? new String[] {"CLUSTER", "NODES"} : new String[] {"PING"});
-            connection.order("INFO", "replication");
         } catch (NodeConnection.Refusal refused) {
             // fails, and so ends the transaction without the right to DISCARD
             connection.ask(RequestEncoder.encode("EXEC"));
             throw new IOException(server + ": " + refused.text(), refused);
         }
         Frame results = connection.ask(RequestEncoder.encode("EXEC"));
-        for (Frame result : results.isError() ? List.of(results) : results.items()) {
-            if (result.isError()) {
-                throw new IOException(server + ": " + result.text());
-            }
+        return results.isError() ? List.of(results) : results.items();
+    }
+
+    private List<Frame> oneByOne(List<String[]> requests) throws IOException {
+        List<Frame> results = new ArrayList<>();
+        for (String[] request : requests) {
+            results.add(connection.ask(RequestEncoder.encode(request)));
         }
-        slots = clustered ? UpstreamTopology.own(results.items().get(requests.size()).text()) : null;
-        Map<String, String> replication = UpstreamServers.facts(results.items().getLast().text());
-        if (!"master".equals(replication.get("role"))) {
-            throw new IOException(server + " is no longer a primary");
-        }
-        return Long.parseLong(replication.getOrDefault("master_repl_offset", "0"));
+        return results;
     }
 
     /** Ends the pause. */
     void resume() throws IOException {
-        if (pausesOnlyWrites()) {
+        if (pauses && !pausesEverything()) {
             connection.order("CLIENT", "UNPAUSE");
         }
     }

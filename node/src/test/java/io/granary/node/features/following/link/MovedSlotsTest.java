@@ -31,6 +31,8 @@ final class MovedSlotsTest {
 
             await().atMost(LONG).untilAsserted(
                     () -> assertThat(node.ask("CLUSTER", "FOLLOW", "STATUS").text()).contains("the source answers DUMP with '-WRONGTYPE"));
+            // neither the deletions of the former owner nor the copy that cannot end have removed the key
+            assertThat(node.ask("EXISTS", key).text()).isEqualTo("1");
         }
     }
 }

@@ -1,0 +1,88 @@
+package io.granary.node.features.following.link;
+
+import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.link.StoredLink.State;
+import io.granary.slots.command.CommandException;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The decision of a runner that the cluster takes over: steps 4 and 5 of a {@link TakeOver}. It is stored in the home slot of the runner. */
+final class Decision {
+
+    private static final long POLL_NANOS = 500_000;
+    private static final long REPLICAS_MS = 100;
+    private static final String NAME = "-end";
+
+    private final LinkServices services;
+    private final Supplier<@Nullable FollowPlan> inForce;
+    private final Predicate<FollowPlan> end;
+    private final BooleanSupplier closed;
+
+    /**
+     * @param inForce the plan that this node follows now, or null
+     * @param end lets all nodes accept writes; false if this has to be repeated. Throws a CommandException if the plan was stopped
+     * @param closed whether this node stops
+     */
+    Decision(LinkServices services, Supplier<@Nullable FollowPlan> inForce, Predicate<FollowPlan> end, BooleanSupplier closed) {
+        this.services = services;
+        this.inForce = inForce;
+        this.end = end;
+        this.closed = closed;
+    }
+
+    private StoredLink stored(BackgroundCommands commands, FollowPlan plan) {
+        return new StoredLink(commands, Target.home(plan.standaloneServer()), NAME);
+    }
+
+    void store(FollowPlan plan) throws IOException {
+        try (StoredLink stored = stored(services.commands().get(), plan)) {
+            stored.write(new State(plan.firstCopyNumber(), "", 0, 0, List.of()));
+        }
+    }
+
+    /** Lets the cluster accept writes. The decision is stored. */
+    void complete(FollowPlan plan) throws IOException {
+        do {
+            awaitReplicas(plan);
+        } while (!end.test(plan));
+    }
+
+    /** Waits until every later owner of the slot will know the decision. */
+    private void awaitReplicas(FollowPlan plan) throws IOException {
+        int home = Target.home(plan.standaloneServer());
+        try (BackgroundCommands commands = services.commands().get()) {
+            while (true) {
+                // the lease comes second, because the wait also ends when a replica leaves to replace this node
+                boolean safe = services.acknowledgements().awaitAll(REPLICAS_MS) && commands.holdsLease();
+                // checked last, because a node that stops has no replicas any more for which it would wait
+                if (closed.getAsBoolean() || !services.view().get().isMine(home)) {
+                    throw new IOException("this node has failed; another one completes the take-over or undoes it");
+                }
+                if (safe) {
+                    return;
+                }
+                LockSupport.parkNanos(POLL_NANOS);
+            }
+        }
+    }
+
+    /**
+     * Fails if this node is not the runner of the plan any more. It must then leave the upstream alone, which may have to refuse writes.
+     */
+    boolean isStored(FollowPlan plan) throws IOException {
+        try (StoredLink stored = stored(services.commands().get(), plan)) {
+            State found = stored.read();
+            // checked second, because the decision is deleted when the plan has ended
+            if (!plan.equals(inForce.get())) {
+                throw new IOException("this node no longer follows the source");
+            }
+            return found != null && found.copyNumber() == plan.firstCopyNumber();
+        }
+    }
+}

@@ -1,0 +1,143 @@
+package io.granary.node.features.following.link;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.granary.node.features.following.link.StoredLink.State;
+import io.granary.node.features.following.link.UpstreamServers.Primary;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The history of the keys that the cluster has from one link. It decides whether the data of a primary may replace them.
+ *
+ * <p>A server that restarts without its data offers a snapshot like any other. The cluster may then have the only copy. So a new copy begins
+ * by itself only if the primary knows the replication ID of the present one, and lacks at most the changes of its last minute. That much
+ * may be lost in a failover. Otherwise the link is <i>held</i> until such a primary appears, or the operator allows the new copy.
+ */
+final class Lineage {
+
+    private static final long TOLERATED_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** The end of the received log at a time. */
+    private record Sample(long nanos, long offset) {}
+
+    /** The copy that the owners have or are getting; null if this runner has not worked with it. */
+    @GuardedBy("this")
+    private @Nullable Copy copy;
+
+    /** The replication ID as long as there is no {@link #copy}; empty if the cluster has no keys from this link. */
+    @GuardedBy("this")
+    private String storedId = "";
+
+    /** A primary must have the history up to this offset. */
+    @GuardedBy("this")
+    private long floor;
+
+    @GuardedBy("this")
+    private final Deque<Sample> lastMinute = new ArrayDeque<>();
+
+    /** The replication ID of a primary whose copy may begin, although it has not replaced the keys yet; empty for none. */
+    @GuardedBy("this")
+    private String admittedId = "";
+
+    /** The replication ID of the primary because of which the link is held; empty if it is not held. */
+    @GuardedBy("this")
+    private String refusedId = "";
+
+    /** Takes what an earlier runner has stored. A runner of 0.2.0 stores only its checkpoint. */
+    synchronized void inherit(State state) {
+        String[] words = state.lineage().split(" ");
+        if (words.length == 2 && (!state.isContinuable() || words[0].equals(state.id()))) {
+            storedId = words[0];
+            floor = Long.parseLong(words[1]);
+        } else {
+            storedId = state.id();
+            floor = state.offset();
+        }
+    }
+
+    /** For {@link State#lineage}. */
+    synchronized String text() {
+        return isEmpty() ? "" : id() + " " + floor;
+    }
+
+    /** Whether the cluster has no keys from this link. */
+    synchronized boolean isEmpty() {
+        return id().isEmpty();
+    }
+
+    @GuardedBy("this")
+    private String id() {
+        return copy == null ? storedId : copy.id();
+    }
+
+    /** The owners get this copy from now on. It continues their keys, or replaces them. */
+    synchronized void adopt(Copy next) {
+        copy = next;
+        if (next.snapshot() != null) {
+            floor = next.start().offset();
+            lastMinute.clear();
+            admittedId = "";
+        }
+    }
+
+    /** Notes how far the log has arrived. Called once a second. The last minute ends with the last change, however long ago that was. */
+    synchronized void sample(long nowNanos) {
+        if (copy != null && (lastMinute.isEmpty() || lastMinute.getLast().offset() < copy.log().end())) {
+            lastMinute.add(new Sample(nowNanos, copy.log().end()));
+            while (nowNanos - lastMinute.getFirst().nanos() > TOLERATED_NANOS) {
+                floor = lastMinute.removeFirst().offset();
+            }
+        }
+    }
+
+    /** Whether the link may take its data from a primary. */
+    synchronized boolean accepts(Primary primary) {
+        return isEmpty() || isAdmitted(primary) || primary.endOf(id()) >= floor;
+    }
+
+    @GuardedBy("this")
+    private boolean isAdmitted(Primary primary) {
+        return !admittedId.isEmpty() && admittedId.equals(primary.id());
+    }
+
+    /** Holds the link unless it {@linkplain #accepts accepts} the primary. */
+    synchronized void require(Primary primary) throws IOException {
+        refusedId = accepts(primary) ? "" : primary.id();
+        if (!refusedId.isEmpty()) {
+            throw new IOException(primary.server() + (primary.endOf(id()) < 0
+                    ? " no longer has the history that the cluster has copied, and may have lost its data"
+                    : " has lost changes that the cluster has")
+                    + ". The cluster keeps its keys. 'granary following --stop' lets it accept writes, and 'granary following --copy-again' "
+                    + "replaces its keys with those of this server");
+        }
+    }
+
+    /**
+     * An accepted primary has begun a snapshot.
+     *
+     * @param snapshotId differs from the primary's former ID if it has restarted since, or has begun a backlog for this replica
+     */
+    synchronized void admit(Primary primary, String snapshotId) throws IOException {
+        if (!isEmpty() && !isAdmitted(primary) && !snapshotId.equals(primary.id())) {
+            throw new IOException(primary.server() + " has just changed its replication ID");
+        }
+        admittedId = snapshotId;
+    }
+
+    synchronized boolean isHeld() {
+        return !refusedId.isEmpty();
+    }
+
+    /** The operator allows a new copy from the primary because of which the link is held. Returns false if it is not held. */
+    synchronized boolean release() {
+        if (!isHeld()) {
+            return false;
+        }
+        admittedId = refusedId;
+        refusedId = "";
+        return true;
+    }
+}

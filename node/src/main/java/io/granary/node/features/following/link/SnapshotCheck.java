@@ -1,0 +1,71 @@
+package io.granary.node.features.following.link;
+
+import io.granary.persistence.rdb.RdbEntry;
+import io.granary.persistence.rdb.RdbException;
+import io.granary.persistence.rdb.RdbReader;
+import io.granary.persistence.rdb.RdbVisitor;
+import io.granary.slots.keyspace.StandaloneDatabases;
+import java.io.IOException;
+import java.nio.channels.ReadableByteChannel;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a snapshot while it arrives. No slot is emptied before it is sure that the snapshot is complete, and that the owners can take it. */
+final class SnapshotCheck implements RdbVisitor {
+
+    private final LeftOut leftOut;
+    private final int databases;
+    private final BooleanSupplier closed;
+
+    /** The last type of a module that is neither known nor left out. */
+    private @Nullable String missingType;
+
+    /** @param databases how many the target has */
+    SnapshotCheck(LeftOut leftOut, int databases, BooleanSupplier closed) {
+        this.leftOut = leftOut;
+        this.databases = databases;
+        this.closed = closed;
+    }
+
+    /**
+     * Returns true when the whole snapshot is there, and false if the copy was given up before.
+     *
+     * @throws CopyFailure if the snapshot cannot be used. A later one may be usable, when the operator has deleted some keys
+     */
+    boolean run(ReceivedSnapshot snapshot) throws CopyFailure {
+        try (ReadableByteChannel file = snapshot.reading(); RdbReader reader = new RdbReader(file, snapshot.awaitLength(), true, _ -> true)) {
+            reader.read(this);
+            snapshot.awaitEnd();
+            return true;
+        } catch (IOException failure) {
+            if (closed.getAsBoolean()) {
+                return false;
+            }
+            String advice = ". To copy everything else, run 'granary following --stop --discard', and then 'granary follow' with "
+                    + "--leave-out " + missingType;
+            throw new CopyFailure((failure instanceof RdbException unreadable ? unreadable.reason() : failure.getMessage())
+                    + (missingType == null ? "" : advice));
+        }
+    }
+
+    @Override
+    public void value(RdbEntry entry) throws IOException {
+        if (StandaloneDatabases.isInFile(entry.database())) {
+            throw new IOException("the source has keys " + LogSteps.IN_STANDALONE_SERVER);
+        }
+        if (entry.database() >= databases) {
+            throw new IOException("the source has keys " + inMissingDatabase(entry.database()));
+        }
+    }
+
+    static String inMissingDatabase(int database) {
+        return "in database " + database + ", which the cluster does not have. Delete them there, or raise cluster-databases";
+    }
+
+    @Override
+    public boolean leavesOut(String moduleType) {
+        boolean leaves = leftOut.hasType(moduleType);
+        missingType = leaves ? null : moduleType;
+        return leaves;
+    }
+}
