@@ -33,6 +33,7 @@ public final class ClientProfile {
     private volatile boolean monitor;
     private volatile boolean unixSocket;
     private volatile boolean secured;
+    private volatile boolean passedOn;
     private volatile boolean fromOtherMachine;
     private volatile int queued = -1;
     private volatile int watched;
@@ -67,8 +68,14 @@ public final class ClientProfile {
     public static ClientProfile ofOtherNode(Channel channel, String address, InetAddress host, boolean secured, long nowMs) {
         ClientProfile profile = new ClientProfile(address, text(channel.localAddress()), host, fd(channel), nowMs);
         profile.secured(secured);
+        profile.passedOn = true;
         profile.fromOtherMachine = !(channel.remoteAddress() instanceof InetSocketAddress node && node.getAddress().isLoopbackAddress());
         return profile;
+    }
+
+    /** Whether the client has come to another node. */
+    boolean passedOn() {
+        return passedOn;
     }
 
     /** Of a client that has come to the node's Unix socket. */

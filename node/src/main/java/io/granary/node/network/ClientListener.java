@@ -10,6 +10,7 @@ import io.granary.node.config.BindAddresses.BindAddress;
 import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
+import io.granary.node.config.OpenFiles;
 import io.granary.node.config.Setting;
 import io.granary.node.config.StandalonePorts;
 import io.granary.node.config.TextSetting;
@@ -59,6 +60,8 @@ public final class ClientListener implements AutoCloseable {
     private final TextSetting bind;
     private final BooleanSetting shared;
     private final BooleanSetting clustered;
+    private final LongSetting clientsMax;
+    private final long filesForClients = OpenFiles.clientsMax();
     private final KeepAlive keepAlive;
     private final ProtectedMode protectedMode;
     private final TextSetting unixSocket;
@@ -83,6 +86,7 @@ public final class ClientListener implements AutoCloseable {
         bind = configuration.text("bind");
         shared = configuration.flag("standalone-port-shared");
         clustered = configuration.flag("cluster-enabled");
+        clientsMax = configuration.number("maxclients");
         acceptors = new Acceptors(loops, configuration.number("tcp-backlog").intValue());
         LongSetting keepAliveSeconds = configuration.number("tcp-keepalive");
         keepAlive = new KeepAlive(keepAliveSeconds, loops.transport());
@@ -285,13 +289,17 @@ public final class ClientListener implements AutoCloseable {
         }
     }
 
-    /** The number of connections for clients that other nodes serve. */
+    /**
+     * What the clients that other nodes serve count for {@code maxclients}. Each counts once, as it did before this node gave up its server.
+     * Their second sockets count only as far as the process has no open files beyond {@code maxclients}.
+     */
     private int passingOn() {
-        int connections = 0;
-        for (StandaloneClients clients : standalone) {
-            connections += clients.connections();
+        int clients = 0;
+        for (StandaloneClients ofServer : standalone) {
+            clients += ofServer.joins();
         }
-        return connections;
+        long spareFiles = Math.max(0, filesForClients - clientsMax.value());
+        return clients + (int) Math.max(0, clients - spareFiles);
     }
 
     private void login(Channel client, int server, String name) {

@@ -18,6 +18,6 @@ public interface StandaloneClients {
     /** Notes the user that a client's certificate names, before the client has a session. On the client's event loop. */
     void user(Channel client, String name);
 
-    /** The number of connections for clients that other nodes serve. They count for {@code maxclients}. From any thread. */
-    int connections();
+    /** The number of clients that have come to this node, and that another node serves. From any thread. */
+    int joins();
 }

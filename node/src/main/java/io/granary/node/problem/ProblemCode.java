@@ -20,6 +20,8 @@ public enum ProblemCode {
     PAUSED("Wait for the end of the pause, or end it with CLIENT UNPAUSE"),
     FAILOVER_WAITS("Wait for its end. Without a cluster, cancel it with FAILOVER ABORT"),
     CLIENTS_FULL("Close idle clients, or raise maxclients and the limit of open files"),
+    /** A planned change of the owner would close clients of the standalone port. Its fact is {@code missing-files}. */
+    FILES_SCARCE("Raise the limit of open files to twice maxclients and 128 more; prlimit does so for a running node"),
     INTERNAL_FAULT("Send us the bug report in the node's log"),
 
     // ---- the cluster ----

@@ -8,6 +8,7 @@ import static io.granary.slots.command.CommandFlag.STALE;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.node.client.ClientText;
+import io.granary.node.client.FileShortage;
 import io.granary.node.cluster.ClusterServices;
 import io.granary.node.dispatch.DeferredReply;
 import io.granary.node.dispatch.NodeCall;
@@ -74,6 +75,7 @@ final class MigrationCommands {
     private void migrateSlots(NodeCall call) {
         requirePrimary(cluster.view());
         List<MigrateSlots.Group> groups = new MigrateSlots(call.request(), cluster.view(), migrations.jobs()).groups();
+        groups.forEach(group -> FileShortage.refuseMove(call.session().registry(), group.slots()));
         String client = ClientText.of(call.session());
         DeferredReply.answer(call, migrations.workers()::run, () -> {
             String error = migrations.unsupported(groups);

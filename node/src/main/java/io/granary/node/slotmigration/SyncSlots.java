@@ -8,6 +8,7 @@ import io.granary.node.client.BlockedClient;
 import io.granary.node.client.BlockedCommand;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.ClientText;
+import io.granary.node.client.FileShortage;
 import io.granary.node.client.Suspension;
 import io.granary.node.cluster.ClusterServices;
 import io.granary.node.dispatch.DeferredReply;
@@ -123,6 +124,7 @@ final class SyncSlots {
         if (migrations.jobs().taken(MigrationJob.Operation.EXPORT, plan.slots()) >= 0) {
             throw Errors.err("Another ASM task is already in progress");
         }
+        FileShortage.refuseMove(call.session().registry(), plan.slots());
         migrations.begin(plan, "CLUSTER MIGRATION", ClientText.of(call.session(), call.nowMs()));
         call.reply().ok();
     }

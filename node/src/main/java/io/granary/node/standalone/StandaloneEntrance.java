@@ -306,15 +306,9 @@ public final class StandaloneEntrance implements StandaloneClients {
         }
     }
 
-    /** The number of clients that have come to this node for the server, and are served by another node. */
-    int joins() {
-        return joins.size();
-    }
-
-    /** Each client that another node serves has two: its own, and one from this node to the owner. */
     @Override
-    public int connections() {
-        return 2 * joins();
+    public int joins() {
+        return joins.size();
     }
 
     /** The number of bytes that this node has passed on in both directions. */

@@ -6,6 +6,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.ClientSession;
+import io.granary.node.client.FileShortage;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
@@ -53,7 +54,7 @@ public final class StandaloneServers {
         return now != null && now.ok() && now.isMine(slot) && !now.myself().is(NodeFlag.REPLICA) && now.migratingTo(slot) == null;
     }
 
-    /** Reports the servers that this node owns and does not serve, among the first ones, which have a port. */
+    /** Reports the servers that this node owns and does not serve, among the first ones, which have a port, and a lack of files. */
     public void report(ProblemReport report, int servers) {
         ClusterView now = view.get();
         for (int server = 0; now != null && server < servers; server++) {
@@ -62,6 +63,10 @@ public final class StandaloneServers {
                 report.add(Problem.of(ProblemCode.STANDALONE_UNSERVED, Effect.NO_SERVICE,
                         "does not serve the standalone port while its slot " + slot + " moves key by key").fact("server", server + 1));
             }
+        }
+        FileShortage shortage = now == null ? null : FileShortage.of(registry, now.ownedBy(now.myself()));
+        if (shortage != null) {
+            report.add(Problem.of(ProblemCode.FILES_SCARCE, Effect.AT_RISK, shortage.cause()).fact("missing-files", shortage.missingFiles()));
         }
     }
 

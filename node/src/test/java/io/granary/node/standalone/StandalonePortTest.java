@@ -308,14 +308,13 @@ class StandalonePortTest {
         }
     }
 
-    /** The node has one connection to the client, and one to the owner. */
     @Test
-    void aClientOfAnotherNodeCountsTwiceForMaxclients() {
+    void aClientOfAnotherNodeCountsForMaxclients() {
         try (Wire operator = Wire.to(cluster.node(1).port())) {
             await().until(() -> operator.ask("INFO", "standalone").contains("standalone_joins:0"));
             int others = Integer.parseInt(operator.request("INFO", "clients").frame().text().lines()
                     .filter(line -> line.startsWith("connected_clients:")).findFirst().orElseThrow().split(":")[1].strip());
-            operator.ask("CONFIG", "SET", "maxclients", Integer.toString(others + 3));
+            operator.ask("CONFIG", "SET", "maxclients", Integer.toString(others + 2));
             try (Wire one = Wire.to(elsewhere); Wire other = Wire.to(elsewhere)) {
                 assertThat(one.ask("PING")).isEqualTo("PONG");
                 assertThat(other.ask("PING")).isEqualTo("PONG");

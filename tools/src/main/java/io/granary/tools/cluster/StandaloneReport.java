@@ -3,6 +3,7 @@ package io.granary.tools.cluster;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * What a node reports of a standalone server inside the cluster.
@@ -21,7 +22,7 @@ public record StandaloneReport(int port, boolean served, long keys) {
         servers.add(new StandaloneReport(port(info.text("standalone_port"), info.text("standalone_tls_port")),
                 info.text("standalone_served").equals("1"), info.number("standalone_keys")));
         for (int number = 2; number <= StandaloneDatabases.SERVERS; number++) {
-            InfoText parts = InfoText.parse(info.text("standalone" + number).replace('=', ':').replace(',', '\n'));
+            InfoText parts = parts(info, number);
             if (!parts.text("port").isEmpty()) {
                 while (servers.size() < number - 1) {
                     servers.add(new StandaloneReport(0, false, 0));
@@ -31,6 +32,17 @@ public record StandaloneReport(int port, boolean served, long keys) {
             }
         }
         return servers;
+    }
+
+    /** The clients of all servers that the node serves. */
+    public static long clients(InfoText info) {
+        // a missing field is negative
+        return Math.max(0, info.number("standalone_clients")) + IntStream.rangeClosed(2, StandaloneDatabases.SERVERS)
+                .mapToLong(number -> Math.max(0, parts(info, number).number("clients"))).sum();
+    }
+
+    private static InfoText parts(InfoText info, int number) {
+        return InfoText.parse(info.text("standalone" + number).replace('=', ':').replace(',', '\n'));
     }
 
     private static int port(String plain, String tls) {

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.node.problem.ProblemCode;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Failover;
@@ -7,6 +8,7 @@ import io.granary.tools.cluster.Failover.Manner;
 import io.granary.tools.cluster.Failover.Outcome;
 import io.granary.tools.cluster.Host;
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.StandaloneReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -77,6 +79,11 @@ final class FailoverCommand implements Callable<Integer> {
         if (!lacks.isEmpty()) {
             throw new IOException("a replica is too small; nothing was changed. " + MemoryOption.ALTERNATIVE + "\n" + String.join("\n", lacks));
         }
+        if (manner() == Manner.HAND_OVER) {
+            for (NodeReport replica : replicas) {
+                requireRoomForClients(replica, survey);
+            }
+        }
         Deadline deadline = options.deadline();
         List<Map<String, Object>> facts = new ArrayList<>();
         boolean ok = true;
@@ -90,6 +97,25 @@ final class FailoverCommand implements Callable<Integer> {
         all.put("failovers", facts);
         options.screen().print(all);
         return ok ? ExitCode.OK : ExitCode.FAILED;
+    }
+
+    /** The clients of a standalone server keep their connections only if the old owner can pass them on, and the new one takes them. */
+    private static void requireRoomForClients(NodeReport replica, Survey survey) throws IOException {
+        NodeReport primary = survey.find(replica.self().primaryId()).filter(NodeReport::reachable).orElse(null);
+        if (primary == null) {
+            return;
+        }
+        List<String> lacks = new ArrayList<>(primary.problems().stream().filter(problem -> problem.is(ProblemCode.FILES_SCARCE))
+                .map(problem -> primary.address() + " " + problem.cause() + ". " + problem.advice()).toList());
+        long clients = StandaloneReport.clients(primary.info());
+        long most = replica.info().number("maxclients");
+        if (clients > 0 && most > 0 && clients + replica.info().number("connected_clients") > most) {
+            lacks.add(replica.address() + " cannot take " + clients + " more clients with maxclients " + most + ". Raise it");
+        }
+        if (!lacks.isEmpty()) {
+            throw new IOException("clients of the standalone port would lose their connections; nothing was changed. To accept that, send"
+                    + " CLUSTER FAILOVER to " + replica.address() + "\n" + String.join("\n", lacks));
+        }
     }
 
     private Manner manner() {
