@@ -309,6 +309,7 @@ public final class Node implements Server {
         condition.loading(false);
         tasks.start();
         copies.replication().start();
+        peers.agreement().promise().watch(() -> copies.replication().state().connected());
         peers.formation().start(() -> copies.replication().state().connected());
         features.forEach(NodeFeature::serving);
     }

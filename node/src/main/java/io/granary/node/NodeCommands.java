@@ -32,6 +32,7 @@ import io.granary.node.network.FileClient;
 import io.granary.node.pubsub.PubSubCommands;
 import io.granary.node.pubsub.PubSubReports;
 import io.granary.node.replication.Replication;
+import io.granary.node.replication.replicas.OlderReplicas;
 import io.granary.node.replication.replicas.ReplicaCommands;
 import io.granary.node.replication.replicas.Replicas;
 import io.granary.node.replication.replicas.RoleCommands;
@@ -139,7 +140,8 @@ final class NodeCommands {
         Replicas replicas = copies.replicas();
         Replication replication = copies.replication();
         families.add(new AofCommands(copies.appendOnlyFile(), replicas.acknowledgements(), replication::isReplica).table());
-        families.add(new ReplicaCommands(replicas, replication, peers.protection(), base.log()).table());
+        OlderReplicas older = new OlderReplicas(replicas, peers.cluster()::view, base.configuration());
+        families.add(new ReplicaCommands(replicas, replication, peers.protection(), older, base.log()).table());
         families.add(new RoleCommands(
                 replicas, replication, copies.failover(), base.facts().clustered(), base.log()).table());
     }
@@ -147,6 +149,7 @@ final class NodeCommands {
     private void addCluster(List<List<? extends Command<? super NodeCall>>> families) {
         families.addAll(peers.cluster().families());
         families.add(peers.agreement().commands());
+        families.add(peers.agreement().promise().commands());
         families.add(node.moves().migrations().table());
         families.add(node.slotStats().table());
         families.add(ClusterModeCommands.TABLE);

@@ -9,6 +9,7 @@ import io.granary.node.network.EventLoops;
 import io.granary.node.network.StalledLoops;
 import io.granary.node.problem.ProblemSource;
 import io.granary.node.problem.Problems;
+import io.granary.node.replication.replicas.OlderReplicas;
 import io.granary.node.standalone.StandaloneServers;
 import io.granary.node.tls.CertificateProblems;
 import io.granary.slots.SlotSet;
@@ -30,7 +31,8 @@ final class NodeProblems {
                 node.storage().memoryGuard()::report, new ReplicationProblems(base, node.storage(), node.copies(), node.peers(), gate),
                 new ClusterProblems(node.peers().cluster(), lease, base.condition(), base.configuration()),
                 report -> standalone.report(report, standalonePorts), logins, new CertificateProblems(base.tls(), base.clock()),
-                node.peers().agreement()::report));
+                node.peers().agreement()::report, node.peers().agreement().promise(),
+                new OlderReplicas(node.copies().replicas(), node.peers().cluster()::view, base.configuration())));
         sources.add(report -> node.peers().nodes().takenAddresses().report(node.peers().view(), report));
         node.features().forEach(feature -> sources.add(feature::report));
         problems = new Problems(sources, () -> ownSlots(node), base.clock(), base.faults());

@@ -84,6 +84,8 @@ public final class ClusterMembershipCommands {
             "    Move slots of current node to <node-id>, with all their data.",
             "MIGRATION (IMPORT <start-slot> <end-slot> [<start-slot> <end-slot> ...]|CANCEL (ID <task-id>|ALL)|STATUS (ID <task-id>|ALL))",
             "    Move slots of another node to current node, with all their data.",
+            "PROMISE (OFF|PREPARING|ON|ZONES)",
+            "    Change what the whole cluster promises.",
             "REPLICATE (<node-id>|NO ONE)",
             "    Configure current node as replica to <node-id>, or turn it into an empty primary.",
             "RESET [HARD|SOFT]",

@@ -48,6 +48,10 @@ final class ClusterDirectives {
             flag("cluster-replica-no-failover", false,
                     "A replica never starts an election itself.").alias("cluster-slave-no-failover")
                     .effective().ofNode(),
+            choice(Promise.DIRECTIVE, "off",
+                    "With `on` or `zones`, all nodes of the cluster get a write quorum, linearizable reads and the exclusion of replicas. "
+                            + "Once the cluster has a promise, only `granary promise` weakens it (Granary).", "off", "on", "zones")
+                    .fixed().effective(),
             choice("cluster-write-quorum", "no",
                     "When the node acknowledges a write. With `majority`, so many replicas must have the write that no replica "
                             + "without it can be elected. With `zones`, one of them is also in another availability zone. Use the same "

@@ -33,6 +33,7 @@ public final class Configuration {
     private final Map<String, String> renamedCommands = new LinkedHashMap<>();
     private final DeclaredUsers users = new DeclaredUsers();
     private final DeclaredSources sources = new DeclaredSources();
+    private final PromisedSettings promised = new PromisedSettings(this);
     private final List<String> warnings = new ArrayList<>();
     private final List<String> withoutEffect = new ArrayList<>();
     /** The directives that a file or the arguments set. */
@@ -104,7 +105,7 @@ public final class Configuration {
         return (ChoiceSetting) existing(directive);
     }
 
-    private Setting existing(String directive) {
+    Setting existing(String directive) {
         Setting setting = byName.get(directive);
         if (setting == null) {
             throw new IllegalArgumentException("no directive " + directive);
@@ -254,6 +255,25 @@ public final class Configuration {
         new ConfigUpdate(this, namesAndValues, guardedAllowed).run();
     }
 
+    /** The present promise of the cluster. Until the node has read its shared state, it is that of the configuration. */
+    public Promise promise() {
+        return Promise.of(choice(Promise.DIRECTIVE).value()).orElseThrow();
+    }
+
+    /** Raises the settings that a promise needs in the node's role, and gives the node its own values of the others. */
+    public synchronized void promise(Promise promise, boolean primary) {
+        try {
+            promised.follow(promise, primary);
+        } catch (BadValueException refused) {
+            throw new IllegalStateException("a part of the node refuses the promise " + promise.word(), refused);
+        }
+    }
+
+    /** Whether the promise takes the place of this value. The setting then gets the value when the promise ends. */
+    public synchronized boolean deferToPromise(String name, String value) {
+        return promised.defer(name, value);
+    }
+
     /** The name of a setting as the table spells it, or null if there is no such setting. */
     public @Nullable String canonicalName(String name) {
         Setting setting = byName.get(Latin1.lower(name));
@@ -379,7 +399,12 @@ public final class Configuration {
 
     /** Why values that CONFIG SET can change contradict each other; null if they do not. */
     @Nullable String contradiction() {
-        boolean quorum = flag("cluster-enabled").value() && !choice("cluster-write-quorum").is("no");
+        boolean clustered = flag("cluster-enabled").value();
+        String breach = clustered || promise() == Promise.OFF ? promised.breach() : Promise.DIRECTIVE + " needs cluster mode";
+        if (breach != null) {
+            return breach;
+        }
+        boolean quorum = clustered && !choice("cluster-write-quorum").is("no");
         return quorum || !flag("cluster-linearizable-reads").value() ? null
                 : "cluster-linearizable-reads yes needs cluster mode with cluster-write-quorum majority or zones";
     }

@@ -88,6 +88,8 @@ public enum ProblemCode {
 
     // ---- what all nodes have in common, and features ----
 
+    /** The nodes of the problem, if any, are members that cannot keep {@code cluster-promise}. */
+    PROMISE_SHORT("Upgrade or remove the nodes that cannot keep the promise, and run granary promise on"),
     SHARED_STATE_UNSAVED("Make room on its disk; then it continues by itself"),
     SHARED_STATE_APART("Correct what the cause names; then the nodes exchange their state by themselves"),
     SHARED_STATE_REFUSED("Change the shared value, or the node that cannot use it"),

@@ -61,6 +61,7 @@ public final class MetricsPage {
         databases.write(page, figures);
         SourceMetrics.write(page, figures);
         CertificateMetrics.write(page, figures);
+        promise(page, figures);
         backup(page, figures);
         following(page, figures);
         hotKeys(page);
@@ -70,6 +71,14 @@ public final class MetricsPage {
         slowness(page);
         configuration.write(page);
         return page.toString();
+    }
+
+    private static void promise(Exposition page, Figures figures) {
+        if (figures.fields().containsKey("promise")) {
+            page.gauge("granary_promise_info", "What this node promises: the switch of its cluster, and the settings in force").add(1,
+                    "promise", figures.text("promise"), "write_quorum", figures.text("write_quorum"),
+                    "linearizable_reads", figures.text("linearizable_reads"), "replica_exclusion", figures.text("replica_exclusion"));
+        }
     }
 
     private static void backup(Exposition page, Figures figures) {

@@ -49,6 +49,7 @@ public final class Agreement implements AutoCloseable {
     private final SharedLibraries libraries;
     private final SharedFollowing following;
     private final SharedIndexes indexes;
+    private final SharedPromise promise;
     private final SharedNodes nodes;
     private final FunctionsForPrimary forPrimary;
     private final ClusterKeys keys;
@@ -81,6 +82,7 @@ public final class Agreement implements AutoCloseable {
         following = new SharedFollowing(sharing, () -> nodes.allHave(sharing.document()));
         indexes = new SharedIndexes(sharing, () -> !nodes.allHave(sharing.document()));
         view = cluster::view;
+        promise = new SharedPromise(sharing, nodes, configuration, view, log);
         forPrimary = new FunctionsForPrimary(sharing, view, nodes);
         this.condition = condition;
         arrival = new Arrival(sharing.state(), condition, clock, log);
@@ -118,6 +120,10 @@ public final class Agreement implements AutoCloseable {
     /** The definitions of the search indexes that cover the cluster. */
     public SharedIndexes indexes() {
         return indexes;
+    }
+
+    public SharedPromise promise() {
+        return promise;
     }
 
     /** The commands with which nodes exchange the document. */
@@ -196,6 +202,7 @@ public final class Agreement implements AutoCloseable {
             SharedDocument document = sharing.document();
             Standing standing = nodes.standingForClients();
             forming.look(document, nodes.standing(document));
+            promise.offer();
             store();
             try {
                 apply();
@@ -209,8 +216,9 @@ public final class Agreement implements AutoCloseable {
         nodes.tell();
     }
 
-    /** Settings come first, because {@code requirepass} changes a user. */
+    /** The promise bounds some settings. Settings come before users, because {@code requirepass} changes a user. */
     private void apply() throws InterruptedException {
+        promise.apply();
         settings.apply();
         users.apply();
         following.apply();

@@ -7,6 +7,7 @@ enum SharedKind {
     SETTING("setting", "settings"),
     /** Which server the cluster follows. All nodes have to agree on it, so no setting turns it off alone. */
     FOLLOWING("following", SharedKind.ALWAYS),
+    PROMISE("promise", SharedKind.ALWAYS),
     INDEX("index", SharedKind.ALWAYS),
     ALIAS("alias", SharedKind.ALWAYS),
     SYNONYMS("synonyms", SharedKind.ALWAYS),

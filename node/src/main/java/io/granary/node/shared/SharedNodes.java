@@ -162,7 +162,10 @@ final class SharedNodes {
         } catch (IOException | RuntimeException reason) {
             failure = String.valueOf(reason.getMessage());
         } finally {
-            ended(node, failure);
+            // the list of problems needs the monitor, and must not wait for the log
+            if (ended(node, failure) == FAILURES_LOGGED) {
+                log.warning("Users, functions and settings cannot be exchanged with " + node.address() + ": " + failure);
+            }
         }
         wake.run();
     }
@@ -177,15 +180,14 @@ final class SharedNodes {
         }
     }
 
-    private synchronized void ended(NodeView node, @Nullable String failure) {
+    /** Returns how many exchanges with the node have failed in a row. */
+    private synchronized int ended(NodeView node, @Nullable String failure) {
         Attempt attempt = attempts.computeIfAbsent(node.id(), _ -> new Attempt());
         attempt.running = false;
         attempt.notBeforeNanos = clock.nanos() + RETRY_NANOS;
         attempt.failures = failure == null ? 0 : attempt.failures + 1;
         attempt.failure = Objects.requireNonNullElse(failure, "");
-        if (attempt.failures == FAILURES_LOGGED) {
-            log.warning("Users, functions and settings cannot be exchanged with " + node.address() + ": " + failure);
-        }
+        return attempt.failures;
     }
 
     /** The reachable nodes with another document, with which the exchange fails again and again. Each address has the reason. */
@@ -199,6 +201,13 @@ final class SharedNodes {
             }
         });
         return failures;
+    }
+
+    /** The nodes that answer on the bus, but name no document. Other servers never do. */
+    List<NodeView> withoutDocument() {
+        Map<NodeId, String> latest = versions;
+        return others().stream().filter(node -> node.pongReceivedMs() != 0 && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL)
+                && latest.getOrDefault(node.id(), "").isEmpty()).toList();
     }
 
     /** Whether all nodes that can be reached have told that they have applied a document. */

@@ -20,6 +20,7 @@ public final class SharedSettings {
     private static final String USER = "masteruser";
     static final String PASSWORD = "masterauth";
     private static final String REQUIRED = "requirepass";
+    private static final List<String> GUARANTEES = List.of("cluster-write-quorum", "cluster-linearizable-reads");
 
     private final Sharing sharing;
     private final Configuration configuration;
@@ -46,6 +47,7 @@ public final class SharedSettings {
         apply();
         Login before = Login.of(configuration);
         List<String> names = names(namesAndValues);
+        List<String> guarantees = GUARANTEES.stream().filter(name -> !value(name).equals("no")).toList();
         if (names.contains(REQUIRED)) {
             synchronized (users) {
                 configuration.set(namesAndValues, local);
@@ -54,6 +56,8 @@ public final class SharedSettings {
         } else {
             configuration.set(namesAndValues, local);
         }
+        guarantees.stream().filter(name -> names.contains(name) && value(name).equals("no"))
+                .forEach(name -> log.warning("A client has turned " + name + " off: the cluster promises less now"));
         Map<String, Change> changes = new TreeMap<>();
         for (String name : names) {
             if (SharedDirectives.OF_CLUSTER.contains(name)) {
@@ -106,7 +110,7 @@ public final class SharedSettings {
         for (SharedEntry entry : document.entries(SharedKind.SETTING)) {
             String present = configuration.rawValue(entry.name());
             String value = value(entry);
-            if (present != null && value != null && !value.equals(present)) {
+            if (present != null && value != null && !configuration.deferToPromise(entry.name(), value) && !value.equals(present)) {
                 complete &= set(entry.name(), value);
             }
         }

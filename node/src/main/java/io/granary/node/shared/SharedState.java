@@ -32,8 +32,8 @@ final class SharedState {
     private final NodeLog log;
     private volatile Content current;
     private volatile Phase phase;
-    /** What the file contains. Guarded by {@link #file}. */
-    private Content stored;
+    /** What the file contains. Changed under the monitor of {@link #file}. */
+    private volatile Content stored;
     /** What {@link SharedFile#changes} contains. Guarded by {@link #file}. */
     private SharedDocument storedChanges;
 
@@ -149,6 +149,13 @@ final class SharedState {
      */
     record Change(String name, List<String> content) {}
 
+    /** Adds an entry with a stamp of its own to the document of a cluster, unless that has a later one. */
+    synchronized void offer(SharedEntry entry) {
+        if (document().isOfCluster()) {
+            current = new Content(document().with(List.of(entry)), current.alone());
+        }
+    }
+
     /** Adds the document of another node. Returns whether that has changed anything. */
     synchronized boolean merge(SharedDocument other) {
         SharedDocument before = current.document();
@@ -256,6 +263,11 @@ final class SharedState {
                 storedChanges = changes;
             }
         }
+    }
+
+    /** The document in the file. This does not wait for a write. */
+    SharedDocument storedDocument() {
+        return stored.document();
     }
 
     /** The version in the file, which other nodes are told. */

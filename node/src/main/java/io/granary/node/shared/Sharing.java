@@ -2,6 +2,7 @@ package io.granary.node.shared;
 
 import io.granary.node.config.BadValueException;
 import io.granary.node.config.Configuration;
+import io.granary.node.config.Promise;
 import io.granary.node.config.TextSetting;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
@@ -29,6 +30,7 @@ public final class Sharing {
 
     private final boolean clustered;
     private final TextSetting parts;
+    private final Promise configuredPromise;
     private final SharedState state;
     private final @Nullable StartFailure failure;
     private volatile Runnable beforeChange = () -> { };
@@ -40,6 +42,7 @@ public final class Sharing {
     public Sharing(Configuration configuration, Disk disk, Clock clock, RandomGenerator random, NodeLog log) {
         clustered = configuration.flag("cluster-enabled").value();
         parts = configuration.text("cluster-shared");
+        configuredPromise = configuration.promise();
         SharedFile file = new SharedFile(disk, Objects.requireNonNull(configuration.path("cluster-config-file")));
         Content content = new Content(SharedDocument.EMPTY, true);
         SharedDocument changes = SharedDocument.EMPTY;
@@ -54,10 +57,11 @@ public final class Sharing {
         }
         failure = unreadable;
         state = new SharedState(file, content, changes, clock, random, log);
-        needed = content.document().entries().stream().anyMatch(Sharing::isAlwaysShared);
+        needed = configuredPromise != Promise.OFF || content.document().entries().stream().anyMatch(Sharing::isAlwaysShared);
         if (shares(SharedKind.SETTING)) {
             preset(configuration, log);
         }
+        configuration.promise(SharedPromise.in(document(), configuredPromise), false);
     }
 
     private void preset(Configuration configuration, NodeLog log) {
@@ -105,6 +109,11 @@ public final class Sharing {
 
     boolean shares(SharedKind kind) {
         return clustered && (kind.isAlwaysShared() || !parts.isEmpty() && Arrays.asList(parts.raw().split(" ")).contains(kind.directive()));
+    }
+
+    /** The value of {@code cluster-promise} with which the node has started. */
+    Promise configuredPromise() {
+        return configuredPromise;
     }
 
     SharedState state() {

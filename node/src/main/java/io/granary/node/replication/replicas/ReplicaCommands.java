@@ -42,14 +42,16 @@ public final class ReplicaCommands {
     private final Replicas replicas;
     private final Replication replication;
     private final PeerProtection protection;
+    private final OlderReplicas older;
     private final NodeLog log;
     /** The attribute of a connection that stores what its client has told with REPLCONF. */
     private final AttributeKey<ReplicaCapabilities> key = AttributeKey.valueOf(ReplicaCommands.class, "terms");
 
-    public ReplicaCommands(Replicas replicas, Replication replication, PeerProtection protection, NodeLog log) {
+    public ReplicaCommands(Replicas replicas, Replication replication, PeerProtection protection, OlderReplicas older, NodeLog log) {
         this.replicas = replicas;
         this.replication = replication;
         this.protection = protection;
+        this.older = older;
         this.log = log;
     }
 
@@ -99,6 +101,9 @@ public final class ReplicaCommands {
         if (!level.includes(FeatureLevel.RELEASE_3) && usesStandaloneServers(call)) {
             throw new CommandException("NOMASTERLINK This master has keys or clients of the standalone server, which need feature"
                     + " level " + FeatureLevel.RELEASE_3.number() + ". Upgrade the replica");
+        }
+        if (!backup) {
+            older.requireNoNewMember(session, terms, historyId);
         }
         long next = next(call);
         session.flush();
