@@ -1,5 +1,6 @@
 package io.granary.tools.upgrade;
 
+import io.granary.node.config.Promise;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.Replies;
 import io.granary.tools.cluster.ClusterUnhealthy;
@@ -24,7 +25,7 @@ final class RestartRules {
     static void require(Survey survey, Links links) throws IOException {
         for (NodeReport primary : survey.primaries()) {
             if (!primary.slots().isEmpty()) {
-                requireSpare(primary, survey.replicasOf(primary).stream().filter(NodeReport::inStep).toList(), links);
+                requireSpare(survey, primary, links);
             }
         }
     }
@@ -53,7 +54,8 @@ final class RestartRules {
         }
     }
 
-    private static void requireSpare(NodeReport primary, List<NodeReport> replicas, Links links) throws IOException {
+    private static void requireSpare(Survey survey, NodeReport primary, Links links) throws IOException {
+        List<NodeReport> replicas = survey.replicasOf(primary).stream().filter(NodeReport::inStep).toList();
         if (replicas.isEmpty()) {
             throw new ClusterUnhealthy("no replica can take over from " + primary.address() + ", so its clients would wait while it restarts. "
                     + "Add a replica: granary add-node NEW " + primary.address() + " --replica --primary-id " + primary.id());
@@ -61,22 +63,20 @@ final class RestartRules {
         int left = replicas.size() - 1;
         String least = setting(primary, LEAST_REPLICAS, links);
         if (least.matches("\\d{1,9}") && left < Integer.parseInt(least)) {
-            throw refused(primary, LEAST_REPLICAS + " " + least, replicas, LEAST_REPLICAS + " " + left);
+            throw refused(primary, LEAST_REPLICAS + " " + least, replicas, "set " + LEAST_REPLICAS + " " + left + " on all nodes");
         }
-        String quorum = setting(primary, QUORUM, links);
-        boolean enough = switch (quorum) {
-            case "majority" -> left > 0;
-            case "zones" -> replicas.stream().filter(replica -> !replica.zone().equals(primary.zone())).count() > 1;
-            default -> true;
-        };
-        if (!enough) {
-            throw refused(primary, QUORUM + " " + quorum, replicas, QUORUM + " no");
+        // with a majority, the primary goes on without a replica whose process has ended
+        long elsewhere = replicas.stream().filter(replica -> !replica.zone().equals(primary.zone())).count();
+        if (elsewhere < 2 && setting(primary, QUORUM, links).equals("zones")) {
+            boolean promised = setting(primary, Promise.DIRECTIVE, links).equals(Promise.ZONES.word());
+            throw refused(primary, QUORUM + " zones", replicas,
+                    promised ? "run " + survey.command("promise", "on") : "set " + QUORUM + " majority on all nodes");
         }
     }
 
     private static ClusterUnhealthy refused(NodeReport primary, String rule, List<NodeReport> replicas, String instead) {
         return new ClusterUnhealthy("with " + rule + ", " + primary.address() + " would refuse writes while "
-                + replicas.getFirst().address() + " restarts. Add a replica, or set " + instead + " on all nodes until the upgrade is complete");
+                + replicas.getFirst().address() + " restarts. Add a replica, or " + instead + " until the upgrade is complete");
     }
 
     /** The value of a directive; empty if the server does not have the directive, or does not show it to this user. */

@@ -3,6 +3,7 @@ package io.granary.tools.upgrade;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
+import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Failover;
@@ -225,7 +226,8 @@ public final class RollingUpgrade {
     static Optional<String> problem(Survey survey) {
         List<Finding> problems = new ArrayList<>(Checkup.of(survey, 0).stream().filter(Finding::isProblem).toList());
         if (problems.isEmpty()) {
-            return survey.healthy() ? Optional.empty() : Optional.of("the nodes do not agree about the cluster; granary check says more");
+            return survey.healthy() ? new ClusterPromise(survey).uncountedReplica()
+                    : Optional.of("the nodes do not agree about the cluster; granary check says more");
         }
         Finding worst = problems.getFirst();
         return Optional.of(worst.text() + switch (worst.kind()) {

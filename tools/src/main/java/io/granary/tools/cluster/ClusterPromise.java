@@ -1,0 +1,124 @@
+package io.granary.tools.cluster;
+
+import io.granary.tools.cluster.NodePromise.Quorum;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * What a cluster promises now. The measure is the strongest setting of any node, whether it comes from the switch or from directives. Nodes
+ * that do not answer are left out.
+ */
+public final class ClusterPromise {
+
+    private static final List<String> NUMBERS = List.of("no", "one", "two", "three", "four", "five");
+
+    private final Survey survey;
+    private final NodePromise wanted;
+
+    public ClusterPromise(Survey survey) {
+        this.survey = survey.members();
+        wanted = NodePromise.strongest(this.survey);
+    }
+
+    /** Whether any node tells its promise. Other servers, servers without a cluster and versions before 0.3 do not. */
+    public boolean isKnown() {
+        return survey.answering().stream().anyMatch(node -> NodePromise.of(node).isPresent());
+    }
+
+    /** Whether no node or shard falls short. */
+    public boolean isKept() {
+        return shortfalls().isEmpty();
+    }
+
+    /** One line for people: {@code linearizable; each write is on two machines}. */
+    public String text() {
+        if (wanted.quorum() == Quorum.NO) {
+            return "none; a failover can lose the last writes";
+        }
+        List<String> shortfalls = shortfalls();
+        if (!shortfalls.isEmpty()) {
+            return "falls short: " + shortfalls.getFirst() + (shortfalls.size() > 1 ? " (and " + (shortfalls.size() - 1) + " more)" : "");
+        }
+        return (wanted.linearizable() ? "linearizable" : "no failover loses an acknowledged write") + copies();
+    }
+
+    /** The same for programs. */
+    public Map<String, Object> facts() {
+        Map<String, Object> facts = new LinkedHashMap<>();
+        facts.put("switch", wanted.position().word());
+        facts.put("text", text());
+        facts.put("shortfalls", shortfalls());
+        return facts;
+    }
+
+    /** Each node that lacks a part of the promise, and then each shard whose writes have one copy. */
+    public List<String> shortfalls() {
+        List<String> found = new ArrayList<>();
+        survey.answering().forEach(node -> weakness(node).ifPresent(found::add));
+        owners().filter(primary -> counted(primary) == 0)
+                .forEach(primary -> found.add("no replica counts for " + primary.address() + ", so its new writes have one copy"));
+        return found;
+    }
+
+    /** Why a node falls short of the promise of the others; empty if it does not. */
+    public Optional<String> weakness(NodeReport node) {
+        NodePromise own = NodePromise.of(node).orElse(null);
+        if (wanted.quorum() == Quorum.NO) {
+            return Optional.empty();
+        }
+        if (own == null) {
+            boolean cannot = wanted.position().isLinearizable() || !node.isGranary();
+            return Optional.of(node.address() + " runs " + node.version() + ", which "
+                    + (cannot ? "cannot keep the promise" : "does not tell its promise"));
+        }
+        List<String> lines = own.lacking(wanted);
+        return lines.isEmpty() ? Optional.empty() : Optional.of(node.address() + " lacks " + String.join(" and ", lines));
+    }
+
+    /** A replica that will count for the quorum of its primary, but does not count yet, as a sentence. It could not replace the primary. */
+    public Optional<String> uncountedReplica() {
+        for (NodeReport primary : owners().filter(each -> counted(each) >= 0).toList()) {
+            // a node before 0.3 does not tell its kind of quorum
+            boolean zones = NodePromise.of(primary).map(own -> own.quorum() == Quorum.ZONES).orElse(!primary.zone().isEmpty());
+            List<NodeReport> replicas = survey.replicasOf(primary).stream()
+                    .filter(replica -> replica.isGranary() && (!zones || isInOtherZone(replica, primary))).toList();
+            if (counted(primary) < replicas.size() || replicas.stream().anyMatch(each -> each.info().number("write_quorum_counted") == 0)) {
+                return Optional.of("a replica of " + primary.address() + " does not count for its quorum yet");
+            }
+        }
+        return Optional.empty();
+    }
+
+    static boolean isInOtherZone(NodeReport replica, NodeReport primary) {
+        return !replica.zone().isEmpty() && !primary.zone().isEmpty() && !replica.zone().equals(primary.zone());
+    }
+
+    /** Where the writes of the weakest shard are. Of n replicas that count, {@code (n + 1) / 2} have each write. */
+    private String copies() {
+        long copies = owners().mapToLong(primary -> 1 + (counted(primary) + 1) / 2).min().orElse(0);
+        if (copies == 0) {
+            return "";
+        }
+        String number = copies < NUMBERS.size() ? NUMBERS.get((int) copies) : Long.toString(copies);
+        return "; each write is " + (wanted.quorum() == Quorum.ZONES ? "in two zones"
+                : "on " + number + (owners().allMatch(this::hasMachineForEachNode) ? " machines" : " nodes"));
+    }
+
+    private boolean hasMachineForEachNode(NodeReport primary) {
+        List<NodeReport> shard = Stream.concat(Stream.of(primary), survey.replicasOf(primary).stream()).toList();
+        return shard.stream().map(node -> node.location().host()).distinct().count() == shard.size();
+    }
+
+    private Stream<NodeReport> owners() {
+        return survey.primaries().stream().filter(primary -> !primary.slots().isEmpty());
+    }
+
+    /** How many replicas count for a primary; -1 if it has no quorum. */
+    private static long counted(NodeReport primary) {
+        return primary.info().number("write_quorum_replicas");
+    }
+}
