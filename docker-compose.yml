@@ -14,7 +14,8 @@
 # GRANARY_NETWORK  its name, granary
 #
 # No acknowledged write is lost, and every read is current (docs/operating/promises.md):
-#   GRANARY_WRITE_QUORUM=majority GRANARY_LINEARIZABLE_READS=yes docker compose up -d
+#   GRANARY_PROMISE=on docker compose up -d
+# GRANARY_WRITE_QUORUM and GRANARY_LINEARIZABLE_READS set single directives instead.
 
 x-health: &health
   interval: 2s
@@ -34,6 +35,8 @@ x-node: &node
   restart: unless-stopped
   # Time to hand over to a replica and to save the data.
   stop_grace_period: 30s
+  environment:
+    GRANARY_PROMISE: ${GRANARY_PROMISE:-}
   entrypoint:
     - /opt/granary/bin/entrypoint
     - --cluster-enabled

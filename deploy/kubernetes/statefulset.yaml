@@ -53,6 +53,8 @@ spec:
             # The password of clients and nodes, also for the granary CLI in this container.
             - name: GRANARY_PASSWORD
               valueFrom: {secretKeyRef: {name: granary, key: password}}
+            # With "on", no acknowledged write is lost, and every read at a primary is current: docs/operating/promises.md.
+            - {name: GRANARY_PROMISE, value: ""}
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: NAMESPACE

@@ -2,11 +2,13 @@ package io.granary.tools.granary;
 
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
+import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.Joining;
+import io.granary.tools.cluster.JoiningPromise;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
@@ -62,16 +64,19 @@ final class AddNodeCommand implements Callable<Integer> {
         try (Links links = new Links(options.access())) {
             NodeReport primary = primaryFor(survey, fresh);
             Joining joining = new Joining(survey, fresh, links);
+            JoiningPromise promise = new JoiningPromise(survey, fresh, links);
             boolean added = !joining.isMember();
             if (added) {
                 requireServing(survey, fresh);
+                promise.requirePossible();
                 join(joining, primary == null, deadline);
             }
+            promise.awaitTakenOver(deadline);
             if (primary != null && !fresh.self().primaryId().equals(primary.id())) {
                 options.screen().say("... waiting until it has the data of " + primary.address());
                 require(Joining.follow(fresh, primary, links, deadline), "has not the data of " + primary.address());
             }
-            return tell(address, primary, added);
+            return tell(survey, address, primary, added);
         }
     }
 
@@ -118,7 +123,7 @@ final class AddNodeCommand implements Callable<Integer> {
         return primary;
     }
 
-    private Integer tell(Address address, NodeReport primary, boolean added) {
+    private Integer tell(Survey survey, Address address, NodeReport primary, boolean added) {
         Screen screen = options.screen();
         NodeReport now = Survey.of(List.of(address), options.access()).reports().getFirst();
         Map<String, Object> facts = new LinkedHashMap<>();
@@ -128,6 +133,7 @@ final class AddNodeCommand implements Callable<Integer> {
         screen.print(facts);
         screen.say(screen.good(address + (added ? " is a member now" : " is a member already"))
                 + (primary == null ? "" : ", a replica of " + primary.address()) + "; its id is " + now.id());
+        new ClusterPromise(survey).weakness(now).ifPresent(weakness -> screen.warn("The promise falls short: " + weakness));
         return ExitCode.OK;
     }
 }

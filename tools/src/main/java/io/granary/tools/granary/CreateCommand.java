@@ -3,11 +3,13 @@ package io.granary.tools.granary;
 import io.granary.node.formation.Location;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
+import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Formation;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Placement;
+import io.granary.tools.cluster.PromiseSwitch;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.util.List;
@@ -39,6 +41,9 @@ final class CreateCommand implements Callable<Integer> {
                     + "${DEFAULT-VALUE})")
     private int replicas;
 
+    @Option(names = "--promise", description = PromiseCommand.OPTION)
+    private boolean promise;
+
     @Option(names = "--wait", description = "wait for nodes that do not reply yet")
     private boolean wait;
 
@@ -50,6 +55,7 @@ final class CreateCommand implements Callable<Integer> {
         Usage.require(options.spec(), !options.nodeGiven(), "create takes its nodes as HOST:PORT, without -h, -p and -u");
         List<Address> addresses = nodes.stream().map(options::address).map(Address::resolved).distinct().toList();
         Usage.require(options.spec(), replicas >= 0, "--replicas must be 0 at least");
+        Usage.require(options.spec(), !promise || replicas > 0, "--promise needs a replica of each primary: add --replicas 1");
         int least = PRIMARIES_LEAST * (1 + replicas);
         Usage.require(options.spec(), addresses.size() >= least,
                 "a cluster needs " + PRIMARIES_LEAST + " primaries, so " + least + " nodes with --replicas " + replicas);
@@ -105,9 +111,12 @@ final class CreateCommand implements Callable<Integer> {
         }
     }
 
-    private Integer finish(List<Address> addresses, boolean ok, boolean created, Deadline deadline) {
+    private Integer finish(List<Address> addresses, boolean ok, boolean created, Deadline deadline) throws IOException {
         Screen screen = options.screen();
         Survey survey = Survey.of(addresses, options.access());
+        if (ok && promise) {
+            survey = new PromiseSwitch(survey, options.access(), deadline, text -> screen.say("... " + text)).requireOn();
+        }
         List<Finding> findings = Checkup.of(survey, 0);
         Map<String, Object> facts = CheckCommand.facts(survey, findings);
         facts.put("ok", ok);
@@ -122,6 +131,9 @@ final class CreateCommand implements Callable<Integer> {
         screen.say(screen.good("The cluster is ok") + ": " + addresses.size() + " nodes, " + survey.primaries().size()
                 + " primaries" + (created ? String.format(Locale.ROOT, " (%.1f s)", deadline.elapsedSeconds())
                 : "; it was formed already"));
+        if (promise) {
+            screen.say("Promise: " + new ClusterPromise(survey).text());
+        }
         return ExitCode.OK;
     }
 }

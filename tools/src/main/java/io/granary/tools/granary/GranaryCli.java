@@ -32,7 +32,7 @@ public final class GranaryCli {
             UpCommand.class, DownCommand.class, StatusCommand.class,
             CreateCommand.class, CheckCommand.class, FixCommand.class, InfoCommand.class,
             AddNodeCommand.class, DelNodeCommand.class, FailoverCommand.class, UpgradeCommand.class, UndoCommand.class,
-            CallCommand.class, SetTimeoutCommand.class,
+            PromiseCommand.class, CallCommand.class, SetTimeoutCommand.class,
             FollowCommand.class, FollowingCommand.class, TakeOverCommand.class, ImportCommand.class,
             ReshardCommand.class, RebalanceCommand.class, ApplyCommand.class,
             BackupCommand.class, RestoreCommand.class, CheckRdbCommand.class, CheckAofCommand.class, TopCommand.class,

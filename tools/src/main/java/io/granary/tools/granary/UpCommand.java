@@ -4,11 +4,13 @@ import io.granary.tools.backup.ClusterCopy;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.RedisUri;
+import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.ClusterUnhealthy;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Formation;
 import io.granary.tools.cluster.LocalCluster;
 import io.granary.tools.cluster.Lockout;
+import io.granary.tools.cluster.PromiseSwitch;
 import io.granary.tools.cluster.Reason;
 import io.granary.tools.cluster.SharedPorts;
 import io.granary.tools.cluster.Survey;
@@ -50,6 +52,9 @@ final class UpCommand implements Callable<Integer> {
     @Option(names = "--replicas", paramLabel = "R",
             description = "the number of replicas of each primary in a new cluster (default: 1 with six nodes or more)")
     private @Nullable Integer replicas;
+
+    @Option(names = "--promise", description = PromiseCommand.OPTION)
+    private boolean promise;
 
     @Option(names = "--port", paramLabel = "PORT",
             description = "the first node's port, the others follow (default: that of the data folder's first node, else "
@@ -115,6 +120,8 @@ final class UpCommand implements Callable<Integer> {
         Map<Address, Address> metrics = furtherPorts(cluster, "--metrics-port", metricsPort);
         Usage.require(spec, count == 1 || !hasDirective("metrics-port"), "each node needs its own metrics-port: use --metrics-port");
         Usage.require(spec, timeoutSeconds >= 0, "--timeout must not be negative");
+        Usage.require(spec, !promise || !LocalCluster.existing(data.path()).nodes().isEmpty() || replicas(cluster) > 0,
+                "--promise needs a replica of each primary: six nodes, or --replicas 1");
         Screen screen = output.screen(spec);
         Deadline deadline = Deadline.inSeconds(timeoutSeconds);
         Access access = credentials.access(ANSWER_MS_MAX);
@@ -142,6 +149,7 @@ final class UpCommand implements Callable<Integer> {
             throw open;
         }
         boolean formed = form(cluster, access, deadline);
+        ClusterPromise promised = formed ? promise(cluster, access, deadline) : null;
         long copied = formed && source != null
                 ? copy.write(Survey.of(cluster.addresses(), access), credentials.access(COPY_MS_MAX),
                         () -> Deadline.inSeconds(timeoutSeconds), screen::warn) : 0;
@@ -154,6 +162,9 @@ final class UpCommand implements Callable<Integer> {
             String password = cluster.openNodes().isEmpty() ? " --askpass" : "";
             if (source != null) {
                 screen.say("  copied    " + Table.counted(copied, "key", "keys") + " from " + source);
+            }
+            if (promised != null && promised.isKnown()) {
+                screen.say("  promise   " + promised.text());
             }
             screen.say("  connect   redis-cli -c -p " + first + password);
             for (int standalonePort : standalonePorts) {
@@ -180,6 +191,9 @@ final class UpCommand implements Callable<Integer> {
         }
         if (source != null) {
             facts.put("copiedKeys", copied);
+        }
+        if (promised != null && promised.isKnown()) {
+            facts.put("promise", promised.facts());
         }
         screen.print(facts);
         return formed ? ExitCode.OK : ExitCode.UNHEALTHY;
@@ -253,10 +267,21 @@ final class UpCommand implements Callable<Integer> {
     /** If a node fails meanwhile, the others go on: they may serve clients already, or have the last copy of a shard. */
     private boolean form(LocalCluster cluster, Access access, Deadline deadline) throws ClusterUnhealthy {
         try {
-            return new Formation(cluster.addresses(), replicas != null ? replicas : cluster.replicasByDefault(), access).form(deadline);
+            return new Formation(cluster.addresses(), replicas(cluster), access).form(deadline);
         } catch (IOException failure) {
             throw othersRun(Reason.of(failure), cluster, access);
         }
+    }
+
+    private int replicas(LocalCluster cluster) {
+        return replicas != null ? replicas : cluster.replicasByDefault();
+    }
+
+    /** Turns the promise on if the user has asked for it. Returns what the cluster promises. */
+    private ClusterPromise promise(LocalCluster cluster, Access access, Deadline deadline) throws IOException {
+        Survey survey = Survey.spreadingFrom(cluster.addresses(), access);
+        PromiseSwitch change = new PromiseSwitch(survey, access, deadline, _ -> { });
+        return new ClusterPromise(promise ? change.requireOn() : change.settled());
     }
 
     private static ClusterUnhealthy othersRun(String failure, LocalCluster cluster, Access access) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +46,15 @@ class CreateVerbTest extends EmbeddedStories {
         assertThat(Run.expecting(0, create(6)).out()).contains("formed already");
 
         assertThat(Run.expecting(1, create(3, "--yes")).err()).contains("knows other nodes already; nothing was changed");
+    }
+
+    @Simulated
+    void oneOptionGivesAllNodesThePromise() throws IOException {
+        assertThat(Run.expecting(2, create(6, "--promise", "--yes")).err()).contains("needs a replica");
+
+        assertThat(Run.expecting(0, create(6, "--replicas", "1", "--promise", "--yes")).out())
+                .contains("Promise: linearizable; each write is on two nodes");
+        assertThat(tell(5, "INFO", "promise")).contains("promise:on", "promise_saved:1", "write_quorum_counted:1");
     }
 
     @Test

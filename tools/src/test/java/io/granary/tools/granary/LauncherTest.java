@@ -88,6 +88,8 @@ class LauncherTest {
             assertThat(up.path("started").asInt()).isEqualTo(6);
             assertThat(ask(port, "SET", KEY_OF_SLOT_0, "value")).isEqualTo("OK");
             assertThat(printed("status")).contains("The cluster is ok", first);
+            assertThat(up.path("promise").path("switch").asText()).isEqualTo("off");
+            assertThat(printed("up", "--promise")).contains("promise   linearizable; each write is on two nodes");
 
             String report = printed("rebalance", "--weight", first + "=0", "--yes");
 

@@ -79,6 +79,26 @@ class KubernetesTest {
         }
     }
 
+    /** The variable reaches a running cluster with one rollout, and the next rollout runs with the promise. */
+    @Test
+    void aRolloutTurnsThePromiseOnAndKeepsIt() throws IOException {
+        kubernetes.start(false);
+        try (PodsUnderLoad pods = new PodsUnderLoad(kubernetes)) {
+            pods.take("the promise is turned on", () -> {
+                promise("on");
+                kubernetes.apply();
+                kubernetes.rollout();
+            });
+            pods.take("an update", kubernetes::update);
+            pods.verify();
+            assertThat(kubernetes.exec("granary", "promise", FIRST)).contains("linearizable; each write is on two machines");
+        }
+    }
+
+    private void promise(String value) throws IOException {
+        kubernetes.edit("statefulset.yaml", "GRANARY_PROMISE, value: \"\"", "GRANARY_PROMISE, value: \"" + value + "\"");
+    }
+
     /** No machine has two copies of a shard, or two primaries. */
     private void assertSpread() {
         await().atMost(LONG).untilAsserted(() -> {
@@ -158,7 +178,8 @@ class KubernetesTest {
         String last = "granary-5.granary-nodes:6379";
         kubernetes.edit("granary.conf", last,
                 last + " granary-6.granary-nodes:6379 granary-7.granary-nodes:6379 granary-8.granary-nodes:6379");
-        kubernetes.edit("granary.conf", "cluster-init-replicas 1", "cluster-init-replicas 2\ncluster-write-quorum zones");
+        kubernetes.edit("granary.conf", "cluster-init-replicas 1", "cluster-init-replicas 2");
+        promise("zones");
         kubernetes.edit("statefulset.yaml", "replicas: 6", "replicas: 9");
         takeSteps(true);
     }

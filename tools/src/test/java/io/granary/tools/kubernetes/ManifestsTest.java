@@ -127,7 +127,7 @@ class ManifestsTest {
     private String expanded(String argument) {
         String text = argument;
         for (EnvVar variable : container.getEnv()) {
-            ObjectFieldSelector field = variable.getValueFrom().getFieldRef();
+            ObjectFieldSelector field = variable.getValueFrom() == null ? null : variable.getValueFrom().getFieldRef();
             text = field == null ? text : text.replace("$(" + variable.getName() + ")", field.getFieldPath());
         }
         return text;

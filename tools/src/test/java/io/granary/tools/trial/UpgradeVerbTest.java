@@ -1,6 +1,7 @@
 package io.granary.tools.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.NodePorts;
@@ -9,17 +10,21 @@ import io.granary.node.system.Version;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
+import io.granary.tools.granary.StoryPromise;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** {@code granary upgrade} takes a cluster from the last release to this one, while clients write. */
+@Tag(StoryPromise.TAG)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class UpgradeVerbTest extends ClusterStories {
 
@@ -43,7 +48,10 @@ class UpgradeVerbTest extends ClusterStories {
     protected TrialCluster start(Program granary) throws IOException {
         present = granary;
         former = new Program("last release", List.of(TestLauncher.ofLastRelease(folder).toString()));
-        return TrialCluster.start(Collections.nCopies(NODES, former), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS);
+        // the last release has no switch
+        String[] directives = StoryPromise.isOn() ? new String[] {"--cluster-write-quorum", "majority", "--cluster-linearizable-reads", "yes"}
+                : new String[0];
+        return TrialCluster.start(Collections.nCopies(NODES, former), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS, directives);
     }
 
     @Override
@@ -115,6 +123,7 @@ class UpgradeVerbTest extends ClusterStories {
             assertThat(stopped.err()).contains("has failed with exit code 7");
             assertThat(operator.restarts()).hasSize(3);
             String running = operator.restarts().getFirst();
+            assertThat(Run.expecting(3, "promise", running, "on").err()).contains("nothing was changed");
             assertThat(Run.expecting(3, "check", running).out()).contains("different builds: " + FORMER_BUILD + " on ", PRESENT_BUILD);
             JsonNode done = Run.expecting(0, "upgrade", any, "--run", command, "--since", beginning(stopped), "--json",
                     "--timeout", PATIENCE_SECONDS).json();
@@ -136,6 +145,30 @@ class UpgradeVerbTest extends ClusterStories {
 
     @Test
     @Order(5)
+    void thePromiseKeepsNodesOfTheLastReleaseOut() throws IOException {
+        assertThat(Run.expecting(0, "promise", any, "on").out()).contains("Promise: linearizable");
+        int port = NodePorts.next();
+        TrialNode old = new TrialNode(former, port, folder.resolve("old"), List.of("--cluster-enabled", "yes", "--save", ""));
+        old.start();
+        try {
+            await().atMost(Duration.ofMinutes(2)).until(old::answers);
+            assertThat(Run.expecting(1, "add-node", old.address().toString(), any, "--replica").err())
+                    .contains("runs granary 0.2.0, which cannot keep the promise");
+
+            TrialNode primary = cluster.primaries().getFirst();
+            old.ask("CLUSTER", "MEET", primary.address().host(), primary.address().port());
+            await().atMost(Duration.ofMinutes(2)).ignoreExceptions()
+                    .until(() -> old.ask("CLUSTER", "REPLICATE", primary.ask("CLUSTER", "MYID")).equals("OK"));
+            await().atMost(Duration.ofMinutes(2)).untilAsserted(() -> assertThat(old.log()).content().contains("that the replica cannot keep"));
+            assertThat(Run.expecting(3, "promise", old.address().toString()).out()).contains("falls short: " + old.address());
+            Run.expecting(0, "del-node", any, old.address().toString());
+        } finally {
+            old.kill();
+        }
+    }
+
+    @Test
+    @Order(6)
     void itNamesWhatARestartWouldLose() throws IOException {
         TrialNode node = cluster.nodes().getLast();
         node.ask("CONFIG", "SET", "maxmemory", "100mb");

@@ -1,0 +1,70 @@
+package io.granary.tools.cluster;
+
+import io.granary.node.config.Promise;
+import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.Replies;
+import java.io.IOException;
+import java.util.Optional;
+
+/** Keeps a node that joins from weakening a linearizable cluster. */
+public final class JoiningPromise {
+
+    private final Survey survey;
+    private final NodeReport newcomer;
+    private final Links links;
+    private final Promise promise;
+
+    public JoiningPromise(Survey survey, NodeReport newcomer, Links links) {
+        this.survey = survey;
+        this.newcomer = newcomer;
+        this.links = links;
+        promise = NodePromise.strongest(survey).position();
+    }
+
+    /** Requires that the node can take the promise over. If the promise comes from the files of the nodes, it must have it already. */
+    public void requirePossible() throws IOException {
+        if (promise.isLinearizable()) {
+            if (NodePromise.of(newcomer).isEmpty()) {
+                throw new IOException(newcomer.address() + " runs " + newcomer.version() + ", which cannot keep the promise of this cluster; "
+                        + "nothing was changed. Start it with Granary 0.3, or run " + survey.command("promise", "off"));
+            }
+        } else if (arePrimariesLinearizable() && !isLinearizable(newcomer)) {
+            throw new IOException(newcomer.address() + " lacks cluster-write-quorum or cluster-linearizable-reads, which the primaries of "
+                    + "this cluster have; nothing was changed. Start it with both, or let new nodes take them over: "
+                    + survey.command("promise", "on"));
+        }
+    }
+
+    private boolean arePrimariesLinearizable() throws IOException {
+        for (NodeReport primary : survey.primaries()) {
+            if (!primary.slots().isEmpty() && !isLinearizable(primary)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Version 0.2 has the directive, but does not show it in INFO. */
+    private boolean isLinearizable(NodeReport node) throws IOException {
+        Optional<NodePromise> told = NodePromise.of(node);
+        if (told.isPresent() || !node.isGranary()) {
+            return told.filter(NodePromise::linearizable).isPresent();
+        }
+        try {
+            return Replies.setting(links.call(node, "CONFIG", "GET", "cluster-linearizable-reads")).equals("yes");
+        } catch (ErrorReply _) {
+            return false;
+        }
+    }
+
+    /** Waits until the node, which has joined, has the promise in force and on its disk. Call this before the node gets data. */
+    public void awaitTakenOver(Deadline deadline) throws IOException {
+        if (promise.isLinearizable() && NodePromise.of(newcomer).isPresent() && !deadline.await(() -> difference().isEmpty())) {
+            throw new IOException(difference().orElse(newcomer.address() + " has got the promise late") + "; add-node may be repeated");
+        }
+    }
+
+    private Optional<String> difference() {
+        return PromiseSwitch.difference(NodeReport.of(newcomer.address(), links.access()), promise);
+    }
+}

@@ -1,0 +1,65 @@
+package io.granary.tools.granary;
+
+import io.granary.node.config.Promise;
+import io.granary.tools.cluster.ClusterPromise;
+import io.granary.tools.cluster.PromiseSwitch;
+import io.granary.tools.cluster.Survey;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code granary promise}: shows or changes what a cluster promises. The exit code is 3 if a node or shard falls short. */
+@Command(name = "promise",
+        description = {
+            "Shows or changes what a cluster promises.",
+            "With `on`, no failover loses an acknowledged write, every read at a primary is current, and a shard goes on without a silent "
+                    + "replica. With `zones`, each write is also in two availability zones. The command returns when each node has applied and "
+                    + "saved the change. Nodes that join later take it over."})
+final class PromiseCommand implements Callable<Integer> {
+
+    /** Describes the option of the verbs that create a cluster. */
+    static final String OPTION = "no failover loses an acknowledged write, and every read at a primary is current: as `granary promise on`";
+
+    @Parameters(arity = "0..2", paramLabel = "[HOST:PORT] [PROMISE]",
+            description = "any node of the cluster (default: the cluster of `granary up`), then on, zones or off")
+    private List<String> words = List.of();
+
+    @Mixin
+    private ClusterOptions options = new ClusterOptions();
+
+    @Override
+    public Integer call() throws IOException {
+        Words split = Words.of(words);
+        Promise wanted = split.rest().isEmpty() ? null : position(split.only(options.spec(), "on, zones or off"));
+        Screen screen = options.screen();
+        Survey survey = options.cluster(split.cluster()).members();
+        PromiseSwitch change = new PromiseSwitch(survey, options.access(), options.deadline(), text -> screen.say("... " + text));
+        ClusterPromise promise = new ClusterPromise(wanted == null ? survey : wanted == Promise.OFF ? change.turnOff() : change.turnOn(wanted));
+        if (!promise.isKnown()) {
+            throw new IOException("no node of this cluster tells its promise, as Granary does from version 0.3 on");
+        }
+        survey.reports().stream().filter(node -> !node.reachable())
+                .forEach(node -> screen.warn(node.address() + " does not answer; it follows the switch when it returns"));
+        if (wanted == Promise.OFF) {
+            screen.say("The switch is off, and each node has its own directives again");
+        }
+        screen.say("Promise: " + (promise.isKept() ? promise.text() : screen.doubtful(promise.text())));
+        promise.shortfalls().stream().skip(1).forEach(shortfall -> screen.say("  " + shortfall));
+        Map<String, Object> facts = new LinkedHashMap<>();
+        facts.put("ok", promise.isKept());
+        facts.put("promise", promise.facts());
+        screen.print(facts);
+        return promise.isKept() ? ExitCode.OK : ExitCode.UNHEALTHY;
+    }
+
+    private Promise position(String word) {
+        Promise promise = Promise.of(word).orElse(Promise.PREPARING);
+        Usage.require(options.spec(), promise != Promise.PREPARING, "the promise must be on, zones or off, not " + word);
+        return promise;
+    }
+}

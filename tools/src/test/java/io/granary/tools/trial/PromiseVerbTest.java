@@ -1,0 +1,205 @@
+package io.granary.tools.trial;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.embedded.NodePorts;
+import io.granary.node.simulation.Simulated;
+import io.granary.tools.client.Address;
+import io.granary.tools.granary.Run;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+
+/** The switch for the promise, in a cluster that shares nothing else and whose nodes have no configuration files. */
+class PromiseVerbTest extends ClusterStories {
+
+    private static final int NODES = 6;
+    private static final int CLIENTS = 2;
+    private static final int KEYS = 50;
+    private static final long PACE_NS = 10_000_000;
+    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final String KEPT = "Promise: linearizable; each write is on two nodes";
+    private static final String ON = "on majority 1 1";
+    private static final String OFF = "off no 0 0";
+
+    private final List<TrialNode> newcomers = new ArrayList<>();
+    private Program program;
+    private String any;
+
+    @Override
+    protected TrialCluster start(Program granary) throws IOException {
+        program = granary;
+        return TrialCluster.start(Collections.nCopies(NODES, granary), NodePorts.next(NODES), folder, SHORT_NODE_TIMEOUT_MS);
+    }
+
+    @Override
+    protected void prepare() {
+        any = cluster.nodes().getFirst().address().toString();
+    }
+
+    @AfterEach
+    void endNewcomers() {
+        newcomers.forEach(TrialNode::kill);
+    }
+
+    private TrialNode newcomer(String... directives) throws IOException {
+        int port = NodePorts.next();
+        List<String> words = new ArrayList<>(List.of("--cluster-enabled", "yes", "--save", "", "--repl-diskless-sync-delay", "0"));
+        words.addAll(List.of(directives));
+        TrialNode node = new TrialNode(program, port, folder.resolve(Integer.toString(port)), words);
+        newcomers.add(node);
+        node.start();
+        return node;
+    }
+
+    private static String promise(TrialNode node) throws IOException {
+        return String.join(" ", List.of("promise", "write_quorum", "linearizable_reads", "replica_exclusion").stream()
+                .map(node.info("promise")::text).toList());
+    }
+
+    private static void assertPromise(List<TrialNode> nodes, String expected) throws IOException {
+        for (TrialNode node : nodes) {
+            assertThat(promise(node)).as("%s", node).isEqualTo(expected);
+        }
+    }
+
+    private static String problems(TrialNode node) throws IOException {
+        return String.join(" ", node.call("PROBLEMS").items().stream().map(each -> each.items().get(1).text()).toList());
+    }
+
+    /** Each node starts alone, so it has the promise from its own disk. */
+    private void assertAfterRestart(String expected) throws IOException {
+        cluster.nodes().forEach(TrialNode::kill);
+        for (TrialNode node : cluster.nodes()) {
+            node.start();
+            assertThat(promise(node)).as("%s", node).isEqualTo(expected);
+            node.kill();
+        }
+        for (TrialNode node : cluster.nodes()) {
+            node.start();
+        }
+        cluster.awaitSettled();
+    }
+
+    @Simulated
+    void bothPositionsAreOnEachDiskWhenTheCommandReturns() throws IOException {
+        assertThat(Run.expecting(0, "promise", any).out()).contains("Promise: none");
+
+        assertThat(Run.expecting(0, "promise", any, "on").out()).contains(KEPT);
+        assertPromise(cluster.nodes(), ON);
+        assertThatThrownBy(() -> cluster.nodes().getLast().ask("CONFIG", "SET", "cluster-linearizable-reads", "no"))
+                .hasMessageContaining("granary promise off");
+        assertAfterRestart(ON);
+
+        assertThat(Run.expecting(0, "promise", any, "off").out()).contains("Promise: none");
+        assertAfterRestart(OFF);
+    }
+
+    /** A replica with the quorum would not be elected, because its primary has never counted it. */
+    @Simulated
+    void aPrimaryThatFailsDuringTheFirstStepIsReplaced() throws IOException {
+        TrialNode primary = cluster.primaries().getLast();
+        TrialNode replica = cluster.replicaOf(primary);
+        primary.pause();
+        cluster.nodes().getFirst().ask("CLUSTER", "PROMISE", "PREPARING");
+
+        await().atMost(LONG).until(() -> promise(replica).equals("preparing majority 0 0"));
+        assertThat(replica.info("replication").text("role")).isEqualTo("master");
+        await().atMost(LONG).untilAsserted(() -> assertThat(problems(replica)).contains("promise-short"));
+        primary.resume();
+        cluster.awaitSettled();
+        assertThat(Run.expecting(0, "promise", any, "on").out()).contains(KEPT);
+    }
+
+    @Simulated
+    void itGoesOnOnlyInASoundClusterAndOffInAnyCluster() throws IOException {
+        assertThat(Run.expecting(3, "promise", any, "zones").err()).contains("in another availability-zone; nothing was changed");
+        assertThat(Run.expecting(2, "promise", any, "preparing").err()).contains("on, zones or off");
+        Run.expecting(0, "promise", any, "on");
+        TrialNode away = cluster.nodes().getLast();
+        away.kill();
+
+        await().atMost(LONG).untilAsserted(() -> assertThat(Run.expecting(3, "promise", any).out()).contains("new writes have one copy"));
+        assertThat(Run.expecting(0, "promise", any, "off").err()).contains(away.address() + " does not answer");
+        assertThat(Run.expecting(3, "promise", any, "on").err()).contains("nothing was changed");
+        away.start();
+        assertPromise(cluster.nodes(), OFF);
+    }
+
+    @Simulated
+    void aNodeThatJoinsTakesThePromiseOver() throws IOException {
+        Run.expecting(0, "promise", any, "on");
+        TrialNode added = newcomer();
+        TrialNode met = newcomer();
+        TrialNode seeded = newcomer("--cluster-seed-nodes", any);
+
+        met.ask("CLUSTER", "MEET", "127.0.0.1", cluster.nodes().getFirst().address().port());
+        await().atMost(LONG).untilAsserted(() -> assertPromise(List.of(met, seeded), ON));
+        await().atMost(LONG).untilAsserted(() -> Run.expecting(0, "check", any));
+        Run.expecting(0, "add-node", added.address().toString(), any, "--replica");
+        assertThat(promise(added)).isEqualTo(ON);
+    }
+
+    @Simulated
+    void theDirectiveOfOneNodeTurnsThePromiseOnButNeverBackOn() throws IOException {
+        TrialNode configured = newcomer("--cluster-promise", "on");
+        Run.expecting(0, "add-node", configured.address().toString(), any, "--replica");
+        await().atMost(LONG).untilAsserted(() -> assertPromise(cluster.nodes(), ON));
+
+        Run.expecting(0, "promise", any, "off");
+        configured.kill();
+        configured.start();
+        await().atMost(LONG).until(() -> configured.info("replication").text("master_link_status").equals("up"));
+        await().during(Duration.ofSeconds(5)).atMost(LONG).untilAsserted(() -> assertPromise(cluster.nodes(), OFF));
+        assertThat(problems(configured)).contains("promise-short");
+    }
+
+    /** The other stories of these verbs run with the promise in soak. */
+    @Simulated
+    void theVerbsKeepThePromiseAndAllWrites() throws IOException {
+        Run.expecting(0, "promise", any, "on");
+        String primary = newcomer().address().toString();
+        String replica = newcomer().address().toString();
+        String backup = folder.resolve("backup").toString();
+        List<Address> nodes = cluster.nodes().stream().map(TrialNode::address).toList();
+        try (CheckedLoad load = CheckedLoad.start(nodes, _ -> true, CLIENTS, KEYS, PACE_NS)) {
+            Run.expecting(0, "add-node", primary, any);
+            Run.expecting(0, "add-node", replica, any, "--primary-id", primary);
+            Run.expecting(0, "rebalance", any, "--use-empty-primaries", "--yes");
+            Run.expecting(0, "failover", any, replica);
+            Run.expecting(0, "backup", any, backup);
+            Run.expecting(0, "rebalance", any, "--weight", replica + "=0", "--yes");
+            Run.expecting(0, "del-node", any, primary);
+            Run.expecting(0, "del-node", any, replica);
+            load.stop();
+            Run.expecting(0, "call", any, "FLUSHALL", "--only-primaries");
+            Run.expecting(0, "undo", any);
+            assertThat(load.faults()).isEmpty();
+        }
+        Run.expecting(0, "restore", any, backup, "--replace");
+        assertThat(Run.expecting(0, "promise", any).out()).contains(KEPT);
+    }
+
+    @Simulated
+    void directivesOfSingleNodesAreCompared() throws IOException {
+        for (TrialNode node : cluster.nodes()) {
+            node.ask("CONFIG", "SET", "cluster-write-quorum", "majority", "cluster-linearizable-reads", "yes");
+        }
+        TrialNode weak = cluster.nodes().getLast();
+        String plain = newcomer().address().toString();
+        assertThat(Run.expecting(0, "promise", any).out()).contains(KEPT);
+
+        weak.ask("CONFIG", "SET", "cluster-linearizable-reads", "no");
+        assertThat(Run.expecting(3, "promise", any).out()).contains("falls short: " + weak.address() + " lacks cluster-linearizable-reads yes");
+        Run refused = Run.expecting(1, "add-node", plain, any, "--replica");
+        assertThat(refused.err()).contains("lacks cluster-write-quorum or cluster-linearizable-reads", "granary promise " + any + " on");
+
+        Run.expecting(0, "promise", any, "on");
+        Run.expecting(0, "add-node", plain, any, "--replica");
+    }
+}
