@@ -45,6 +45,7 @@ public final class Checkup {
     public static List<Finding> all(Survey survey, int replicasLeast) {
         Checkup checkup = run(survey, replicasLeast, _ -> true);
         checkup.backup();
+        checkup.findings.addAll(new ClusterPromise(survey).findings());
         checkup.findings.addAll(builds(survey));
         return checkup.findings.stream().sorted(Finding.MOST_URGENT_FIRST).toList();
     }

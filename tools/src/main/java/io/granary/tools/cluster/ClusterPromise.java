@@ -1,5 +1,7 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.config.Promise;
+import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.NodePromise.Quorum;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -24,9 +26,10 @@ public final class ClusterPromise {
         wanted = NodePromise.strongest(this.survey);
     }
 
-    /** Whether any node tells its promise. Other servers, servers without a cluster and versions before 0.3 do not. */
-    public boolean isKnown() {
-        return survey.answering().stream().anyMatch(node -> NodePromise.of(node).isPresent());
+    /** Empty if no node tells its promise. Other servers, servers without a cluster and versions before 0.3 do not. */
+    public static Optional<ClusterPromise> of(Survey survey) {
+        boolean known = survey.members().answering().stream().anyMatch(node -> NodePromise.of(node).isPresent());
+        return known ? Optional.of(new ClusterPromise(survey)) : Optional.empty();
     }
 
     /** Whether no node or shard falls short. */
@@ -62,6 +65,16 @@ public final class ClusterPromise {
         owners().filter(primary -> counted(primary) == 0)
                 .forEach(primary -> found.add("no replica counts for " + primary.address() + ", so its new writes have one copy"));
         return found;
+    }
+
+    /** The nodes that fall short. Only a comparison shows them if the promise comes from the directives of single nodes. */
+    List<Finding> findings() {
+        return survey.answering().stream().flatMap(node -> weakness(node).stream().map(text -> Finding.of(Kind.PROMISE_SHORT, node, text)
+                .then(NodePromise.of(node).isEmpty() ? "Start it with Granary 0.3" : "Run " + survey.command("promise", advisedPosition())))).toList();
+    }
+
+    private String advisedPosition() {
+        return (wanted.quorum() == Quorum.ZONES ? Promise.ZONES : Promise.ON).word();
     }
 
     /** Why a node falls short of the promise of the others; empty if it does not. */

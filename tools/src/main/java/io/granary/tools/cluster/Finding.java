@@ -98,6 +98,8 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
         CERTIFICATE(false),
         /** The last backup that the nodes know of is some days old. */
         BACKUP_OLD(false),
+        /** A node lacks a directive of the promise that other nodes have. */
+        PROMISE_SHORT(false),
         /** The nodes of Granary run different builds, as during an upgrade. */
         BUILDS_DIFFER(false);
 

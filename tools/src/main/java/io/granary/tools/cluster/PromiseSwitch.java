@@ -61,7 +61,7 @@ public final class PromiseSwitch {
      * @return the nodes that have answered, afterwards
      */
     public Survey turnOff() throws IOException {
-        if (!new ClusterPromise(before).isKnown()) {
+        if (ClusterPromise.of(before).isEmpty()) {
             throw new IOException("no node of this cluster has the switch, which came with Granary 0.3");
         }
         return turn(Promise.OFF);

@@ -18,7 +18,7 @@ import java.util.Set;
 public record Service(Level level, String text) {
 
     /** A cluster may have these for good, by intention. */
-    private static final Set<Kind> NO_TASKS = Set.of(Kind.REPLICA_NONE, Kind.SAME_HOST, Kind.SAME_ZONE, Kind.BUILDS_DIFFER);
+    private static final Set<Kind> NO_TASKS = Set.of(Kind.REPLICA_NONE, Kind.SAME_HOST, Kind.SAME_ZONE, Kind.PROMISE_SHORT, Kind.BUILDS_DIFFER);
 
     /** How much of a cluster works. */
     public enum Level {

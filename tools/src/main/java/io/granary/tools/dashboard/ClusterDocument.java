@@ -3,6 +3,7 @@ package io.granary.tools.dashboard;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Caller;
 import io.granary.tools.cluster.Checkup;
+import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.NodeEntry;
@@ -29,11 +30,12 @@ import org.jspecify.annotations.Nullable;
  * @param problems what is wrong, in sentences. The first line says the most urgent one
  * @param warnings what an operator should know, although the cluster is ok
  * @param backup when the cluster was backed up last, in Unix seconds; 0 if that is not known
+ * @param promise what the cluster promises, in one line; empty if its nodes do not tell
  * @param total the values of {@link Activity#NAMES}; null stands for an unknown one
  */
 record ClusterDocument(
         long at, boolean cluster, boolean ok, String service, String level, List<String> problems, List<String> warnings, int slots,
-        long backup, List<@Nullable Double> total, List<Node> nodes, List<Move> moves) {
+        long backup, String promise, List<@Nullable Double> total, List<Node> nodes, List<Move> moves) {
 
     /**
      * @param shard the number of the shard; -1 if it is not known
@@ -64,7 +66,7 @@ record ClusterDocument(
         List<String> warnings = others.stream().filter(finding -> !finding.isProblem()).map(Finding::withAdvice).limit(PROBLEMS_SHOWN).toList();
         return new ClusterDocument(picture.atMs(), survey.isCluster(), findings.stream().noneMatch(Finding::isProblem), service.text(),
                 service.level().name().toLowerCase(Locale.ROOT), problems(others), warnings, picture.topology().slotsCovered(),
-                survey.lastBackup(), values(picture.total()),
+                survey.lastBackup(), ClusterPromise.of(survey).map(ClusterPromise::text).orElse(""), values(picture.total()),
                 picture.nodes().stream().map(node -> of(node, shards.getOrDefault(node.id(), -1), picture.topology())).toList(), moves(picture));
     }
 

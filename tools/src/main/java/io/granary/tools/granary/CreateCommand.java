@@ -132,7 +132,7 @@ final class CreateCommand implements Callable<Integer> {
                 + " primaries" + (created ? String.format(Locale.ROOT, " (%.1f s)", deadline.elapsedSeconds())
                 : "; it was formed already"));
         if (promise) {
-            screen.say("Promise: " + new ClusterPromise(survey).text());
+            screen.say(new ClusterPromise(survey));
         }
         return ExitCode.OK;
     }

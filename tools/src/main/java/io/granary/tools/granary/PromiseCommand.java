@@ -39,16 +39,14 @@ final class PromiseCommand implements Callable<Integer> {
         Screen screen = options.screen();
         Survey survey = options.cluster(split.cluster()).members();
         PromiseSwitch change = new PromiseSwitch(survey, options.access(), options.deadline(), text -> screen.say("... " + text));
-        ClusterPromise promise = new ClusterPromise(wanted == null ? survey : wanted == Promise.OFF ? change.turnOff() : change.turnOn(wanted));
-        if (!promise.isKnown()) {
-            throw new IOException("no node of this cluster tells its promise, as Granary does from version 0.3 on");
-        }
+        ClusterPromise promise = ClusterPromise.of(wanted == null ? survey : wanted == Promise.OFF ? change.turnOff() : change.turnOn(wanted))
+                .orElseThrow(() -> new IOException("no node of this cluster tells its promise, as Granary does from version 0.3 on"));
         survey.reports().stream().filter(node -> !node.reachable())
                 .forEach(node -> screen.warn(node.address() + " does not answer; it follows the switch when it returns"));
         if (wanted == Promise.OFF) {
             screen.say("The switch is off, and each node has its own directives again");
         }
-        screen.say("Promise: " + (promise.isKept() ? promise.text() : screen.doubtful(promise.text())));
+        screen.say(promise);
         promise.shortfalls().stream().skip(1).forEach(shortfall -> screen.say("  " + shortfall));
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("ok", promise.isKept());

@@ -3,6 +3,7 @@ package io.granary.tools.granary;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Service;
 import io.granary.tools.cluster.Survey;
@@ -54,6 +55,11 @@ final class Screen {
     /** Prints a line with a finding and the next step. */
     void say(Finding finding) {
         say((finding.isProblem() ? bad("problem") : doubtful("warning")) + "  " + finding.withAdvice());
+    }
+
+    /** Prints the line with the promise of a cluster. */
+    void say(ClusterPromise promise) {
+        say("Promise: " + (promise.isKept() ? promise.text() : doubtful(promise.text())));
     }
 
     /** Prints text for people without a line end. Later text continues the line, or overwrites it. */

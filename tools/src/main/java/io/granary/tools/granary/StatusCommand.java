@@ -5,6 +5,7 @@ import io.granary.slots.SlotRange;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
+import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.Difference;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Finding.Kind;
@@ -40,8 +41,9 @@ final class StatusCommand implements Callable<Integer> {
     private static final String RANGES = "ranges";
     /** The columns that a narrow terminal omits, in this order. */
     private static final List<String> DISPENSABLE = List.of("uptime", "memory", RANGES, "keys", "node", "zone", "of", "slots");
-    /** The table and the line with the versions show these. */
-    private static final Set<Kind> ONLY_IN_CHECK = Set.of(Kind.SLOT_UNCOVERED, Kind.REPLICA_NONE, Kind.SAME_HOST, Kind.BUILDS_DIFFER);
+    /** The table and the lines with the versions and the promise show these. */
+    private static final Set<Kind> ONLY_IN_CHECK =
+            Set.of(Kind.SLOT_UNCOVERED, Kind.REPLICA_NONE, Kind.SAME_HOST, Kind.BUILDS_DIFFER, Kind.PROMISE_SHORT);
 
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_SERVER)
     private List<String> node = List.of();
@@ -66,6 +68,7 @@ final class StatusCommand implements Callable<Integer> {
                         .forEach(report -> screen.say(report.address() + ": " + report.problem()));
             }
             builds(survey).ifPresent(screen::say);
+            ClusterPromise.of(survey).ifPresent(screen::say);
             screen.say(seeds.namesAnother(survey) ? screen.doubtful("No answer; " + Seeds.OTHER_NODE) : summary(survey, screen));
             otherTasks(survey).forEach(screen::say);
             standaloneServers(survey).forEach(screen::say);
@@ -183,6 +186,7 @@ final class StatusCommand implements Callable<Integer> {
         }
         facts.put("nodes", survey.reports().stream().map(NodeFacts::of).toList());
         facts.put("problems", Checkup.all(survey, 0).stream().filter(Finding::isProblem).map(CheckCommand::facts).toList());
+        ClusterPromise.of(survey).ifPresent(promise -> facts.put("promise", promise.facts()));
         differences.ifPresent(found -> facts.put("differences", found.stream().map(difference -> Map.of(
                 "item", difference.item(), "nodes", difference.nodes().stream().map(Address::toString).toList())).toList()));
         return facts;

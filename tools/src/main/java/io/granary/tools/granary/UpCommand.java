@@ -149,7 +149,7 @@ final class UpCommand implements Callable<Integer> {
             throw open;
         }
         boolean formed = form(cluster, access, deadline);
-        ClusterPromise promised = formed ? promise(cluster, access, deadline) : null;
+        Optional<ClusterPromise> promised = formed ? promise(cluster, access, deadline) : Optional.empty();
         long copied = formed && source != null
                 ? copy.write(Survey.of(cluster.addresses(), access), credentials.access(COPY_MS_MAX),
                         () -> Deadline.inSeconds(timeoutSeconds), screen::warn) : 0;
@@ -163,9 +163,7 @@ final class UpCommand implements Callable<Integer> {
             if (source != null) {
                 screen.say("  copied    " + Table.counted(copied, "key", "keys") + " from " + source);
             }
-            if (promised != null && promised.isKnown()) {
-                screen.say("  promise   " + promised.text());
-            }
+            promised.ifPresent(known -> screen.say("  promise   " + known.text()));
             screen.say("  connect   redis-cli -c -p " + first + password);
             for (int standalonePort : standalonePorts) {
                 screen.say("  or        redis-cli -p " + standalonePort + password
@@ -192,9 +190,7 @@ final class UpCommand implements Callable<Integer> {
         if (source != null) {
             facts.put("copiedKeys", copied);
         }
-        if (promised != null && promised.isKnown()) {
-            facts.put("promise", promised.facts());
-        }
+        promised.ifPresent(known -> facts.put("promise", known.facts()));
         screen.print(facts);
         return formed ? ExitCode.OK : ExitCode.UNHEALTHY;
     }
@@ -278,10 +274,10 @@ final class UpCommand implements Callable<Integer> {
     }
 
     /** Turns the promise on if the user has asked for it. Returns what the cluster promises. */
-    private ClusterPromise promise(LocalCluster cluster, Access access, Deadline deadline) throws IOException {
+    private Optional<ClusterPromise> promise(LocalCluster cluster, Access access, Deadline deadline) throws IOException {
         Survey survey = Survey.spreadingFrom(cluster.addresses(), access);
         PromiseSwitch change = new PromiseSwitch(survey, access, deadline, _ -> { });
-        return new ClusterPromise(promise ? change.requireOn() : change.settled());
+        return ClusterPromise.of(promise ? change.requireOn() : change.settled());
     }
 
     private static ClusterUnhealthy othersRun(String failure, LocalCluster cluster, Access access) {

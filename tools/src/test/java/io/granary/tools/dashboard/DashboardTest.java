@@ -46,6 +46,7 @@ class DashboardTest {
 
         assertThat(now.get("slots").asInt()).isEqualTo(16384);
         assertThat(now.get("problems")).isEmpty();
+        assertThat(now.get("promise").asText()).isEqualTo("none; a failover can lose the last writes");
         JsonNode replica = now.get("nodes").get(1);
         assertThat(replica.get("primary").asText()).isEqualTo(now.get("nodes").get(0).get("id").asText());
     }

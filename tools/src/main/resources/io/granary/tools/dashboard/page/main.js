@@ -65,7 +65,8 @@ on('cluster', cluster => {
   report();
   say(find('summary'), `${plural(cluster.nodes.length, 'node', 'nodes')} · ${amount(cluster.total[5])} ${cluster.total[5] === 1 ? 'key' : 'keys'} · `
     + `${amount(cluster.total[0])} operations/s · ${bytes(cluster.total[4])}`
-    + (cluster.backup ? ` · last backup ${duration(Math.max(0, cluster.at / 1000 - cluster.backup))} ago` : ''));
+    + (cluster.backup ? ` · last backup ${duration(Math.max(0, cluster.at / 1000 - cluster.backup))} ago` : '')
+    + (cluster.promise ? ` · promise: ${cluster.promise}` : ''));
   document.title = `${cluster.level === 'complete' ? '' : '⚠ '}Granary`;
   draw();
 });
