@@ -769,7 +769,7 @@
         <granary.test.one-jvm>-XX:+TieredCompilation</granary.test.one-jvm>
         <granary.test.one-heap>6g</granary.test.one-heap>
         <granary.tier>soak</granary.tier>
-        <granary.tags>soak | seeded | each-server</granary.tags>
+        <granary.tags>soak | seeded | each-server | promise</granary.tags>
         <maven.build.timestamp.format>yyMMddHHmmss</maven.build.timestamp.format>
         <granary.seed>${maven.build.timestamp}</granary.seed>
       </properties>

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 
 /** {@code granary undo} brings back the keys of all primaries, whatever has happened since FLUSHALL. */
 @Tag("system")
+@Tag(StoryPromise.TAG)
 class UndoVerbTest extends EmbeddedStories {
 
     private static final int KEYS = 3000;
@@ -30,7 +31,7 @@ class UndoVerbTest extends EmbeddedStories {
 
     /** Starts three shards with a replica each, and deletes their keys. */
     private void startAndFlush() throws IOException {
-        cluster = EmbeddedCluster.startWithReplicas(3, 1, "--repl-diskless-sync-delay", "0");
+        cluster = EmbeddedCluster.startWithReplicas(3, 1, StoryPromise.directives("--repl-diskless-sync-delay", "0"));
         any = cluster.node(0).address();
         keys = Keys.write(Address.parse(any), KEYS);
         Run.expecting(0, "call", any, "FLUSHALL", "--only-primaries");

@@ -159,7 +159,6 @@ class PromiseVerbTest extends ClusterStories {
         assertThat(problems(configured)).contains("promise-short");
     }
 
-    /** The other stories of these verbs run with the promise in soak. */
     @Simulated
     void theVerbsKeepThePromiseAndAllWrites() throws IOException {
         Run.expecting(0, "promise", any, "on");
