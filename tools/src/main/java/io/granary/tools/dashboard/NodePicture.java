@@ -47,7 +47,7 @@ record NodePicture(
 
     static State state(Sample sample, NodeEntry entry, @Nullable String problem) {
         if (problem != null) {
-            return NodeReport.isLockout(problem) || NodeReport.isBusy(problem) ? State.REFUSES : State.DOWN;
+            return NodeReport.isLockout(problem) ? State.REFUSES : NodeReport.isBusy(problem) ? State.NO_SERVICE : State.DOWN;
         }
         InfoText info = sample.info();
         if (info.number("loading") == 1) {

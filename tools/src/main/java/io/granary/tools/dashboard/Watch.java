@@ -88,7 +88,7 @@ final class Watch implements AutoCloseable {
 
     private Set<Question> questions(NodeWatch node, int index, int all) {
         Set<Question> questions = EnumSet.of(
-                Question.INFO, Question.ID, Question.CLUSTER, Question.LATENCY, Question.MIGRATIONS);
+                Question.PROBLEMS, Question.INFO, Question.ID, Question.CLUSTER, Question.LATENCY, Question.MIGRATIONS);
         Sample last = node.last();
         int turn = round + index;
         if (all <= SMALL || hasNews(node) || turn % (all / WITNESSES) == 0) {

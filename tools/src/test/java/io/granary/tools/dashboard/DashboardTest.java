@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
+import io.granary.tools.client.Connection;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
@@ -49,6 +50,20 @@ class DashboardTest {
         assertThat(now.get("promise").asText()).isEqualTo("none; a failover can lose the last writes");
         JsonNode replica = now.get("nodes").get(1);
         assertThat(replica.get("primary").asText()).isEqualTo(now.get("nodes").get(0).get("id").asText());
+    }
+
+    /** INFO does not show a pause, so only the node's own list can tell it. */
+    @Test
+    void showsTheProblemsThatANodeReports() throws IOException, InterruptedException {
+        try (Connection primary = Connection.open(Address.parse(cluster.node(0).address()), ACCESS)) {
+            primary.call("CLIENT", "PAUSE", 600_000, "WRITE");
+            JsonNode now = page.await("cluster", facts -> facts.get("service").asText().contains("CLIENT PAUSE"));
+            primary.call("CLIENT", "UNPAUSE");
+
+            assertThat(now.get("service").asText()).startsWith("Writes are refused for 5,461 slots: " + cluster.node(0).address());
+            assertThat(now.get("level").asText()).isEqualTo("interrupted");
+            assertThat(now.get("nodes").findValuesAsText("state")).containsOnlyOnce("no-writes");
+        }
     }
 
     @Test

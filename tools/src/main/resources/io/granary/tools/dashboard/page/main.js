@@ -14,7 +14,7 @@ import * as timeline from './timeline.js';
 import * as topology from './topology.js';
 
 const SILENCE_MS = 6000;
-const HEALTH = {complete: 'ok', degraded: 'attention', interrupted: 'down'};
+const HEALTH = {complete: 'ok', degraded: 'attention', interrupted: 'clients get errors'};
 
 let latest = null;
 let connection = '';

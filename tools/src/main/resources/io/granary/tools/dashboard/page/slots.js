@@ -10,7 +10,7 @@ const REFRESH_MS = 5000;
 const OWNERS_LISTED = 12;
 const HOTTEST = 5;
 const RANGES_LISTED = 4;
-const SERVING = new Set(['ok', 'suspected', 'refuses']);
+const SERVING = new Set(['ok', 'suspected', 'refuses', 'no-writes']);
 const MEASURES = {
   keys: number => `${count(number)} ${number === 1 ? 'key' : 'keys'}`,
   memory: bytes,
@@ -67,7 +67,8 @@ function fit() {
 }
 
 export function draw(again) {
-  if (!canvas.parentElement.clientWidth) return;
+  // before the first picture, all slots would look lost
+  if (!canvas.parentElement.clientWidth || !nodes.length) return;
   const state = [measure, isDark(), canvas.parentElement.clientWidth, values?.version, nodes.map(node => node.id + node.state + node.slots.join()).join('|'),
     moves.map(move => move.target + move.slots.join()).join('|')].join(';');
   if (state !== drawn || again) {
