@@ -157,8 +157,9 @@ final class PeerLogins implements ProblemSource {
                 return refused(ProblemCode.CERTIFICATE_REFUSED, peer,
                         "cannot open an encrypted connection to " + peer.address() + " (" + handshake.getMessage() + ")");
             }
-            // this proves nothing: the reset of a refused connection may overtake its reason
-            return refusals.stream().filter(before -> before.nodes().contains(peer.address())).findFirst().orElse(null);
+            // this proves nothing: the reset of a refused handshake may overtake its reason
+            return refusals.stream()
+                    .filter(before -> before.code() == ProblemCode.CERTIFICATE_REFUSED && before.nodes().contains(peer.address())).findFirst().orElse(null);
         }
     }
 

@@ -45,7 +45,7 @@ final class Advice {
         List<NodeReport> involved = survey.involved(problem);
         return switch (problem.known()) {
             case NO_MAJORITY, SHARD_FAILED, UNCONFIRMED_SLOTS, NO_LEASE, NO_ELECTION ->
-                    starting(survey.owners()).or(this::againstVotes).orElse(problem.advice());
+                    starting(survey.owners()).or(this::againstVotes).or(this::awaited).orElse(problem.advice());
             case AWAITS_REPLICA, HAND_OVER_OPEN, ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART -> causedBy(node, involved).orElse(problem.advice());
             case REPLICA_LINK -> causedBy(node, survey.find(node.self().primaryId()).stream().toList()).orElse(problem.advice());
             case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).orElse(problem.advice());
@@ -95,6 +95,13 @@ final class Advice {
     /** Why the running nodes cannot elect or confirm a primary, with the next step. */
     Optional<String> againstVotes() {
         return root(survey.reports(), AGAINST_VOTES);
+    }
+
+    /** A primary that waits for a node that is down counts as failed, so the others may lack a majority. */
+    private Optional<String> awaited() {
+        return survey.primaries().stream().flatMap(primary -> primary.problems().stream()
+                .filter(problem -> problem.is(ProblemCode.AWAITS_REPLICA)).flatMap(problem -> starting(survey.involved(problem))
+                        .map(start -> survey.sentence(primary, problem) + ". " + start).stream())).findFirst();
     }
 
     /** A refused certificate or login explains a link that fails, so the network comes last. */

@@ -43,8 +43,10 @@ record Availability(Survey survey, SlotSet unserved, SlotSet readOnly) {
             return true;
         }
         SlotSet elsewhere = standaloneSlots(node).minus(node.slots()).minus(unserved);
-        return !elsewhere.isEmpty() && (problem.is(ProblemCode.NODE_LOGIN) || problem.is(ProblemCode.CERTIFICATE_REFUSED) && !problem.nodes().isEmpty()
-                || problem.isOneOf(NodeFindings.OF_CLUSTER_STATE) && !node.ok()
+        // A node tries only some of the others. They stand for the owner, unless they alone have another password.
+        boolean refused = (problem.is(ProblemCode.NODE_LOGIN) || problem.is(ProblemCode.CERTIFICATE_REFUSED))
+                && survey.involved(problem).stream().anyMatch(peer -> !peer.locksOut() || peer.slots().intersects(elsewhere));
+        return !elsewhere.isEmpty() && (refused || problem.isOneOf(NodeFindings.OF_CLUSTER_STATE) && !node.ok()
                 || problem.is(ProblemCode.NODE_UNREACHABLE)
                         && survey.involved(problem).stream().anyMatch(owner -> owner.runs() && owner.slots().intersects(elsewhere)));
     }

@@ -81,6 +81,14 @@ final class NodeFindings {
     private Urgency urgency(Witness witness) {
         NodeProblem problem = witness.problem;
         SlotSet own = problem.slots().and(witness.node.slots());
+        if (problem.is(ProblemCode.NODES_FILE_FAILED) && !(survey.down().isEmpty() && availability.unserved().isEmpty())) {
+            // the node refuses the commands that replace or remove other nodes
+            return Urgency.LOCKED_OUT;
+        }
+        if (problem.is(AWAITS_REPLICA) && problem.nodes().isEmpty()) {
+            // its replicas run, so the reason why none of them is elected comes first
+            return Urgency.NONE;
+        }
         if (problem.effect() == Effect.NO_SERVICE && own.intersects(availability.unserved())) {
             return Urgency.NO_SERVICE;
         }

@@ -1,5 +1,6 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.problem.ProblemCode;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
@@ -204,10 +205,15 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return node.address() + " " + withAddresses(problem.cause()) + (others.isEmpty() ? "" : " (the same on " + Phrases.addresses(others) + ")");
     }
 
-    /** The other nodes that a problem names, as far as they are members. */
+    /**
+     * The other nodes that a problem names, as far as they are members. A primary that waits for its replicas wants to be regarded as failed,
+     * so it does not count as unreachable.
+     */
     public List<NodeReport> involved(NodeProblem problem) {
         return reports.stream().filter(report -> problem.nodes().contains(report.address().toString())
-                || report.hasEntry() && problem.nodes().contains(String.valueOf(report.self().address()))).toList();
+                        || report.hasEntry() && problem.nodes().contains(String.valueOf(report.self().address())))
+                .filter(report -> !problem.is(ProblemCode.NODE_UNREACHABLE)
+                        || report.problems().stream().noneMatch(own -> own.is(ProblemCode.AWAITS_REPLICA))).toList();
     }
 
     /** A command for this cluster that the operator can type as it is. */
