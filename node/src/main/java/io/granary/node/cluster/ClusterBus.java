@@ -333,9 +333,22 @@ final class ClusterBus {
         link.peer(peer, known);
         if (known) {
             unknown.remove(link);
+            if (link.inbound() && !link.closed()) {
+                dropOlder(link, peer);
+            }
         } else if (link.inbound() && links.containsKey(link.number())) {
             unknown.add(link);
         }
+    }
+
+    /**
+     * Keeps only the newest link from a peer, because the published messages of an older one would arrive out of order. The gossip machine
+     * does this, too, but it does not know a link on which only such messages have come since the peer became a member.
+     */
+    private void dropOlder(BusLink link, NodeId peer) {
+        links.values().stream().filter(other -> other != link && other.inbound() && peer.equals(other.peer())).toList()
+                // the numbers of accepted links fall
+                .forEach(other -> drop(other.number() > link.number() ? other : link, false));
     }
 
     void opened(BusLink link) {

@@ -17,9 +17,11 @@ import io.granary.slots.SlotSet;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -32,7 +34,11 @@ class NewPeerTest {
     @ParameterizedTest
     @ValueSource(ints = {10, 2 * BusLink.UNKNOWN_PAYLOAD_BYTES_MAX})
     void itsPublishedMessagesArriveBeforeItsNextPing(int length) throws IOException {
-        try (TestNode node = TestNode.start("--cluster-enabled", "yes"); TestNode peer = TestNode.start("--cluster-enabled", "yes");
+        // the link of the test stands for that of the peer, whose own one leads to a silent port
+        try (ServerSocket silent = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
+                TestNode node = TestNode.start(
+                        "--cluster-enabled", "yes", "--cluster-announce-bus-port", Integer.toString(silent.getLocalPort()));
+                TestNode peer = TestNode.start("--cluster-enabled", "yes");
                 Connection admin = node.connect(); Connection peerAdmin = peer.connect(); Wire subscriber = Wire.to(node);
                 Socket link = new Socket(InetAddress.getLoopbackAddress(), node.port() + BUS_PORT_OFFSET)) {
             String id = peerAdmin.ask("CLUSTER", "MYID").text();
@@ -48,6 +54,22 @@ class NewPeerTest {
             link.getOutputStream().write(("news" + text).getBytes(StandardCharsets.US_ASCII));
 
             assertThat(subscriber.frame().items()).map(Frame::text).containsExactly("message", "news", text);
+        }
+    }
+
+    /** The peer has replaced its link, on which it had sent no ping as a member. Messages on that link would come too late. */
+    @Test
+    void itsNewLinkEndsTheOldOne() throws IOException {
+        try (TestNode node = TestNode.start("--cluster-enabled", "yes"); TestNode peer = TestNode.start("--cluster-enabled", "yes");
+                Connection admin = node.connect(); Connection peerAdmin = peer.connect();
+                Socket old = new Socket(InetAddress.getLoopbackAddress(), node.port() + BUS_PORT_OFFSET)) {
+            String id = peerAdmin.ask("CLUSTER", "MYID").text();
+            old.setSoTimeout(TIMEOUT_MS);
+            old.getOutputStream().write(ping(new NodeId(id), peer.port()));
+            assertThat(old.getInputStream().read()).as("the first byte of the pong").isEqualTo('R');
+            admin.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(peer.port()));
+
+            assertThat(old.getInputStream().readAllBytes()).as("the rest of the pong, and the end").isNotEmpty();
         }
     }
 
