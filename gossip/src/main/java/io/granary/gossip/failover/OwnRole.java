@@ -160,12 +160,9 @@ public final class OwnRole {
      */
     void succeed(Node predecessor, SlotSet asked) {
         Node me = state.myself;
-        SlotSet lost = state.slotsLostByPrimary();
         lead();
         state.release(predecessor.slots().minus(asked));
         state.assign(predecessor.slots(), me);
-        // The old primary may have died before it deleted the keys of these slots, or before this node heard of the deletion.
-        state.dropKeys(lost);
         state.failover.elected = true;
         // The old primary may have died before it could tell that these moves are over.
         state.open.importing.keySet().removeIf(slot -> state.owner(slot) == me);

@@ -158,8 +158,7 @@ public final class SlotClaims {
             close(state.open.migrating, gone);
             state.dropKeysFor(claimer, gone);
         } else if (owner != null && owner == state.myself.primary && !owner.shard().equals(claimer.shard())) {
-            // Slots that are being migrated key by key keep their keys, so that redis-cli can still fetch them.
-            state.lostByPrimary(gone.minus(close(state.open.migrating, gone)));
+            close(state.open.migrating, gone);
         }
         if (claimer == state.myself.primary) {
             close(state.open.importing, slots);
@@ -168,11 +167,9 @@ public final class SlotClaims {
         return !reopened.isEmpty();
     }
 
-    /** Forgets that these slots are being migrated or imported. Returns those that were. */
-    private static SlotSet close(Map<Integer, Node> moves, SlotSet slots) {
-        SlotSet open = moves.isEmpty() ? SlotSet.EMPTY : slots.filter(moves::containsKey);
-        open.forEach(moves::remove);
-        return open;
+    /** Forgets that these slots are being migrated or imported. */
+    private static void close(Map<Integer, Node> moves, SlotSet slots) {
+        moves.keySet().removeIf(slots::contains);
     }
 
     private void store(Gain gain) {

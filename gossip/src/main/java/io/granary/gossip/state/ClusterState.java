@@ -143,9 +143,6 @@ public final class ClusterState {
             return;
         }
         node.primary = primary;
-        if (node == myself) {
-            lost.forgetPrimary();
-        }
         node.hadReplicas = primary == null && left != null && left.hadReplicas;
         if (primary != null) {
             primary.hadReplicas = true;
@@ -195,8 +192,6 @@ public final class ClusterState {
         nodes.votersChanged();
         if (node == myself) {
             lost.foundHere(slots);
-        } else if (node == myself.primary) {
-            lost.foundInShard(slots);
         }
         if (taken) {
             changed();
@@ -245,16 +240,6 @@ public final class ClusterState {
         } else {
             dropKeys(slots);
         }
-    }
-
-    /** The primary of this replica has lost slots to another shard, and not by a migration that an operator had begun. */
-    public void lostByPrimary(SlotSet slots) {
-        lost.addByPrimary(slots);
-    }
-
-    /** The slots that this replica's primary has lost, but whose keys it may not have deleted completely. */
-    public SlotSet slotsLostByPrimary() {
-        return lost.byPrimary();
     }
 
     /** Cancels the deletions that {@link #dropKeys} has requested during this input. */

@@ -23,9 +23,6 @@ final class LostSlots {
 
     private long succeededMs;
 
-    /** Slots that this replica's primary has lost to another shard. The primary or its successor deletes their keys. */
-    private final BitSet byPrimary = new BitSet(Slot.COUNT);
-
     /** Keys of these slots are to be deleted here. */
     void add(SlotSet slots) {
         lost.or(slots.toBitSet());
@@ -46,28 +43,10 @@ final class LostSlots {
         return taken;
     }
 
-    void addByPrimary(SlotSet slots) {
-        byPrimary.or(slots.toBitSet());
-    }
-
     /** This node owns these slots now, so it keeps their keys. */
     void foundHere(SlotSet slots) {
         lost.andNot(slots.toBitSet());
         succeeded.andNot(slots.toBitSet());
-        foundInShard(slots);
-    }
-
-    /** This node or its primary owns these slots now. */
-    void foundInShard(SlotSet slots) {
-        byPrimary.andNot(slots.toBitSet());
-    }
-
-    SlotSet byPrimary() {
-        return SlotSet.of(byPrimary);
-    }
-
-    void forgetPrimary() {
-        byPrimary.clear();
     }
 
     /** Cancels all deletions, because this node follows another primary now and replication replaces its data. */

@@ -11,16 +11,15 @@ import io.granary.gossip.GossipEntry;
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
-import io.granary.gossip.OperatorRequest.FailoverKind;
 import io.granary.gossip.OperatorRequest;
+import io.granary.gossip.OperatorRequest.FailoverKind;
 import io.granary.gossip.Output;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.ReplicationStatus;
-import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.machine.Peer;
+import io.granary.gossip.machine.Peer.Subject;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
-import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -228,27 +227,6 @@ final class OwnElectionTest {
         assertEquals(11, subject.view.myself().configEpoch());
         assertTrue(subject.outputs.contains(new Output.Promote(subject.view.myself().configEpoch())));
         assertEquals(0, subject.view.ownedBy(subject.view.node(primary.id)).size());
-    }
-
-    @Test
-    void itDeletesTheKeysOfSlotsThatItsPrimaryHadLost() {
-        assertEquals("OK", order(new OperatorRequest.FromPrimary(new OperatorRequest.SetSlotMigrating(9, second.id.hex()))));
-        second.slots = second.slots.plus(SlotSet.of(7, 8, 9));
-        second.ping();
-        primary.slots = primary.slots.minus(SlotSet.of(7, 8, 9));
-        primary.ping();
-        assertTrue(dropped().isEmpty());
-        primaryFails();
-        sibling.pong();
-        vote(second, 11);
-        vote(third, 11);
-        assertTrue(subject.view.isMine(6));
-        assertEquals(List.of(7, 8), dropped());
-    }
-
-    private List<Integer> dropped() {
-        return subject.outputs.stream().filter(Output.DropKeys.class::isInstance)
-                .flatMap(output -> Arrays.stream(((Output.DropKeys) output).slots()).boxed()).toList();
     }
 
     @Test

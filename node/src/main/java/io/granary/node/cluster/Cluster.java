@@ -57,7 +57,8 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     private final LongSetting sendLimit;
     /** Null until this node has started. */
     private @Nullable ClusterReplication replication;
-    /** These three are null if cluster mode is disabled. */
+    /** These four are null if cluster mode is disabled. */
+    private final @Nullable UnfinishedDeletions unfinished;
     private final @Nullable GossipDriver driver;
     private final @Nullable LostSlots lostSlots;
     private final @Nullable LoadedSlots loadedSlots;
@@ -102,11 +103,12 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         if (!enabled) {
             driver = null;
             events = EventForwarding.NONE;
+            unfinished = null;
             lostSlots = null;
             loadedSlots = null;
             return;
         }
-        UnfinishedDeletions unfinished = new UnfinishedDeletions(disk, settings.nodesFile(), log);
+        unfinished = new UnfinishedDeletions(disk, settings.nodesFile(), log);
         lostSlots = new LostSlots(
                 keyspace, this::view, units, changes, configuration.flag("lazyfree-lazy-server-del"),
                 unfinished, this::replicationOffset, durable, files, log);
@@ -233,6 +235,13 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         }
     }
 
+    /** A full sync is about to replace the data of this node. Not for an event loop. */
+    public void replacingData() {
+        if (unfinished != null) {
+            unfinished.mayGetKeys(SlotSet.ALL);
+        }
+    }
+
     /** Called once a second. Returns at once. */
     public void tick() {
         if (lostSlots != null) {
@@ -279,6 +288,10 @@ public final class Cluster implements ClusterServices, AutoCloseable {
 
     @Override
     public CompletableFuture<Output.Answer> order(OperatorRequest request) {
+        if (unfinished != null && request instanceof OperatorRequest.FromPrimary(OperatorRequest.SetSlotImporting(int slot, _))) {
+            // before the keys, which may follow at once in the stream
+            unfinished.mayGetKeys(SlotSet.of(slot));
+        }
         return driver().order(request);
     }
 

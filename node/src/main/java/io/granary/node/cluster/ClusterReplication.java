@@ -115,6 +115,11 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     }
 
     @Override
+    public boolean areAbsent() {
+        return replicas.areAbsent();
+    }
+
+    @Override
     public boolean tell(byte[] request) {
         return replicas.tell(request);
     }

@@ -442,6 +442,9 @@ public final class GossipDriver {
             // a candidate relies on the offset in the answer
             handle(new Input.Replicated(status));
         }
+        if (message instanceof BusMessage.Heartbeat) {
+            unfinished.heard(message.header(), status);
+        }
         handle(new Input.Received(link, message));
     }
 
@@ -462,13 +465,21 @@ public final class GossipDriver {
         }
     }
 
+    private void publish(ClusterView view) {
+        shown.publish(view, replication);
+        SlotSet inherited = unfinished.takeInherited();
+        if (!inherited.isEmpty()) {
+            shown.drop(inherited.toArray());
+        }
+    }
+
     private void carryOut(Output output) {
         switch (output) {
             case Output.Connect(long link, String host, int busPort) -> bus.connect(link, host, busPort);
             case Output.Send(long link, BusMessage message) -> bus.send(link, BusEncoder.encode(message));
             case Output.Close(long link) -> bus.close(link);
             case Output.Save save -> store.save(save, this::saved);
-            case Output.Publish(ClusterView view) -> shown.publish(view, replication);
+            case Output.Publish(ClusterView view) -> publish(view);
             case Output.Restarted(NodeId node) -> onRestart.accept(node);
             case Output.DropKeys(int[] slots) -> shown.drop(slots);
             case Output.Promote(long epoch) -> shown.promote(epoch, replication);

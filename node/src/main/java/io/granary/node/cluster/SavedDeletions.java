@@ -39,6 +39,7 @@ final class SavedDeletions {
         SlotSet found = unfinished.moved().minus(empty).filter(this::isEmpty);
         empty = empty.plus(found);
         if (!found.isEmpty()) {
+            unfinished.emptied(found, moves);
             inFiles = files.get();
         }
         if (!empty.isEmpty() && inFiles.getAsBoolean()) {

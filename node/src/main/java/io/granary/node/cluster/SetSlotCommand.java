@@ -5,6 +5,7 @@ import static io.granary.slots.command.CommandFlag.NO_ASYNC_LOADING;
 import static io.granary.slots.command.CommandFlag.STALE;
 import static io.granary.slots.command.CommandFlag.WHOLE_KEYSPACE;
 
+import io.granary.gossip.ClusterView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.client.BlockedClient;
@@ -125,7 +126,7 @@ final class SetSlotCommand implements AutoCloseable {
             services.order(new OperatorRequest.FromPrimary(wish.request(keysLeft(call.keyspace(), wish))));
             call.reply().ok();
         } else if (client == null || client.inTransaction()) {
-            if (services.replicas().understandSlots() && !services.replicas().tell(wish.forReplicas())) {
+            if (tellsReplicas() && !services.replicas().tell(wish.forReplicas())) {
                 throw Errors.err(TAKING_OVER);
             }
             replies.ok(call, wish.request(keysLeft(call.keyspace(), wish)));
@@ -196,6 +197,12 @@ final class SetSlotCommand implements AutoCloseable {
         }
     }
 
+    /** A replica that is not connected finds the request in the backlog, before the keys of the slot. */
+    private boolean tellsReplicas() {
+        ClusterView view = services.view();
+        return services.replicas().understandSlots() || services.replicas().areAbsent() && !view.replicasOf(view.myself().id()).isEmpty();
+    }
+
     private void begin(NodeCall call, Wish wish) {
         if (worker.getQueue().remainingCapacity() == 0) {
             throw Errors.err("too many slots are being set, try again later");
@@ -203,7 +210,7 @@ final class SetSlotCommand implements AutoCloseable {
         Keyspace keyspace = call.keyspace();
         BlockedClient client = call.session().suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
         boolean mayLoseKeys = wish.verb().equals("MIGRATING") && StandaloneDatabases.isSlotOfServer(wish.slot());
-        if (!mayLoseKeys && !services.replicas().understandSlots()) {
+        if (!mayLoseKeys && !tellsReplicas()) {
             services.order(wish.request(keysLeft(keyspace, wish))).thenAccept(answer -> answer(client, answer));
             return;
         }
@@ -230,7 +237,7 @@ final class SetSlotCommand implements AutoCloseable {
      */
     private Output.Answer open(Keyspace keyspace, Wish wish) {
         try {
-            Output.Answer answer = services.replicas().understandSlots()
+            Output.Answer answer = tellsReplicas()
                     ? carryOut(keyspace, wish) : services.ask(wish.request(false));
             if (answer.error() != null) {
                 return answer;

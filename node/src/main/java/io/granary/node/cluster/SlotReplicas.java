@@ -6,6 +6,9 @@ public interface SlotReplicas {
     /** Whether there are replicas, and all of them understand CLUSTER SETSLOT in the replication stream. */
     boolean understandSlots();
 
+    /** Whether no replica reads the replication stream at this moment. */
+    boolean areAbsent();
+
     /** Appends a request to the replication stream. Returns false while nothing may be appended, because a replica takes over. */
     boolean tell(byte[] request);
 

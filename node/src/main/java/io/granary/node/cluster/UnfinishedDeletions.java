@@ -1,8 +1,9 @@
 package io.granary.node.cluster;
 
+import io.granary.gossip.BusHeader;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.HandOvers;
-import io.granary.gossip.NodeView;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.node.log.NodeLog;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
@@ -21,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A slot that has <em>moved</em> as a whole to another shard stays in the file for longer: until the data files have the deletions
  * ({@link SavedDeletions}), or until the slot comes back. A slot that moves key by key is never noted in this way, because the keys that
- * remain here may be the only copy. A replica has no moved slots: it does not always learn that its primary has opened a slot, so it cannot
- * tell old keys from keys that have come back.
+ * remain here may be the only copy. A replica notes the moved slots of its shard ({@link HeldSlots}), and deletes what is left of them
+ * when it is promoted.
  *
  * <p>The file has two bitmaps: the slots whose keys are being deleted, and the slots that have moved. Release 0.2 wrote only the first.
  */
@@ -39,6 +40,9 @@ final class UnfinishedDeletions {
     private SlotSet expected = SlotSet.EMPTY;
     private SlotSet moved = SlotSet.EMPTY;
     private long moves;
+    /** The moved slots whose keys a primary other than this process was to delete, and that have not been empty since. */
+    private SlotSet inherited = SlotSet.EMPTY;
+    private final HeldSlots held = new HeldSlots();
     /** The latest view of the gossip machine; null before the first. */
     private @Nullable ClusterView view;
     /** Whether the file differs from these slots. */
@@ -82,9 +86,9 @@ final class UnfinishedDeletions {
         return moves;
     }
 
-    /** As {@link #moved}, without the slots that are on their way back. Their keys are deleted after the start. */
+    /** As {@link #moved}, without the slots that are on their way back. A primary deletes their keys after its start. */
     synchronized SlotSet movedAndNotImported() {
-        SlotSet away = moved;
+        SlotSet away = view == null || view.myself().isPrimary() ? moved : SlotSet.EMPTY;
         for (HandOvers.Import each : (view == null ? HandOvers.NONE : view.handOvers()).imports()) {
             away = away.minus(each.slots());
         }
@@ -103,20 +107,52 @@ final class UnfinishedDeletions {
     synchronized void expect(SlotSet lost) {
         ClusterView now = view;
         expected = expected.plus(lost);
-        moved = now == null ? moved : moved.plus(lost.filter(slot -> isElsewhere(now, slot)));
+        moved = now == null ? moved : moved.plus(lost.filter(slot -> now.myself().isPrimary() && HeldSlots.isElsewhere(now, slot)));
         moves++;
         changed = true;
     }
 
-    /** Forgets the moved slots that may get keys again, before the nodes file shows the reason. Does no I/O. */
+    /**
+     * Forgets the moved slots that may get keys again, and notes those that the primary of this replica has lost, before the nodes file
+     * shows the reason. Does no I/O.
+     */
     synchronized void published(ClusterView next) {
-        ClusterView before = view;
+        ClusterView before = view == null ? next : view;
+        boolean begins = !next.myself().isPrimary() && (view == null || before.myself().isPrimary());
+        boolean calm = next.ownersAs(view) && next.importing().isEmpty() && next.myself().isPrimary() == before.myself().isPrimary();
         view = next;
-        if (before != null && next.ownersAs(before) && next.importing().isEmpty() && next.myself().isPrimary()
-                && next.myself().shard().equals(before.myself().shard())) {
-            return;
+        if (!next.myself().shard().equals(before.myself().shard())) {
+            forget(SlotSet.ALL);
+        } else if (!calm) {
+            if (begins) {
+                held.begin(before);
+                inherited = moved;
+            }
+            inherited = inherited.plus(held.takeMoved(before, next));
+            keep(moved.plus(inherited).filter(slot -> HeldSlots.isElsewhere(next, slot)));
         }
-        SlotSet away = moved.filter(slot -> isElsewhere(next, slot));
+    }
+
+    /** A heartbeat has arrived. Does no I/O. */
+    synchronized void heard(BusHeader header, ReplicationStatus own) {
+        if (view != null) {
+            held.heard(header, view, own);
+        }
+    }
+
+    /** This replica is about to get keys of these slots, also if its shard does not own them. Writes the file if it names one. */
+    void mayGetKeys(SlotSet slots) {
+        forget(slots);
+        save();
+    }
+
+    private synchronized void forget(SlotSet slots) {
+        held.doubt(slots);
+        keep(moved.minus(slots));
+    }
+
+    private void keep(SlotSet away) {
+        inherited = inherited.and(away);
         if (!away.equals(moved)) {
             moved = away;
             moves++;
@@ -124,10 +160,21 @@ final class UnfinishedDeletions {
         }
     }
 
-    private static boolean isElsewhere(ClusterView view, int slot) {
-        NodeView owner = view.owner(slot);
-        return view.myself().isPrimary() && owner != null && !owner.shard().equals(view.myself().shard())
-                && view.importingFrom(slot) == null;
+    /** The moved slots whose keys this node has to delete in place of a former primary, once no hand-over needs them. Does no I/O. */
+    synchronized SlotSet takeInherited() {
+        if (inherited.isEmpty() || view == null || !view.myself().isPrimary()) {
+            return SlotSet.EMPTY;
+        }
+        SlotSet taken = inherited.minus(view.handOvers().kept());
+        inherited = inherited.minus(taken);
+        return taken;
+    }
+
+    /** These slots have been empty, so their later keys are no old ones, unless {@link #moves} has grown since the check. Does no I/O. */
+    synchronized void emptied(SlotSet empty, long movesAtCheck) {
+        if (moves == movesAtCheck) {
+            inherited = inherited.minus(empty);
+        }
     }
 
     /** The data files have no keys of these slots any more, unless {@link #moves} has grown since the check. Does no I/O. */

@@ -31,6 +31,7 @@ public final class Dataset {
     private final Clock clock;
     private final NodeLog log;
     private final List<Consumer<String>> onHistoryChange = new CopyOnWriteArrayList<>();
+    private final List<Runnable> onReplacing = new CopyOnWriteArrayList<>();
     private final List<Runnable> onReplaced = new CopyOnWriteArrayList<>();
 
     private volatile boolean synced;
@@ -57,6 +58,11 @@ public final class Dataset {
     /** Adds a listener that is called when the history gets another ID or begins anew, so that replicas must ask again. */
     public void onHistoryChange(Consumer<String> told) {
         onHistoryChange.add(told);
+    }
+
+    /** Adds a listener that is called before a primary's data replace this node's, on the thread that has loaded them. */
+    public void onReplacing(Runnable told) {
+        onReplacing.add(told);
     }
 
     /**
@@ -234,6 +240,7 @@ public final class Dataset {
      * this node are marked as obsolete, unless the new data continue them.
      */
     boolean swapIn(BooleanSupplier current, ShadowLoad data, LoadedRdb rdb, Handshake.Step.FullSync place) {
+        onReplacing.forEach(Runnable::run);
         boolean marked = !continues(place) && files.replacing();
         if (!replace(current, data, rdb, place)) {
             if (marked) {

@@ -160,6 +160,11 @@ final class CommandBench implements ClusterServices {
             }
 
             @Override
+            public boolean areAbsent() {
+                return false;
+            }
+
+            @Override
             public boolean tell(byte[] request) {
                 return fail("this node has no replicas");
             }

@@ -116,19 +116,91 @@ class HandedOverKeysTest {
         move(source, target);
         Pause.ms(SETTLE_MS);
         machines.kill(replica, disks.get(replica.port()), true);
-        assertThat(ask(source, "CLUSTER", "SETSLOT", SLOT, "IMPORTING", target.id().hex())).isEqualTo("OK");
-        assertThat(ask(target, "CLUSTER", "SETSLOT", SLOT, "MIGRATING", source.id().hex())).isEqualTo("OK");
-        assertThat(ask(target, "MIGRATE", "127.0.0.1", Integer.toString(source.port()), "{b}moved", "0", "5000")).isEqualTo("OK");
+        bringKeyBack();
         assertThat(ask(source, "DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
         disks.get(replica.port()).turnOn();
         machines.start(replica);
-        await().until(() -> ask(replica, "INFO", "replication").contains("master_link_status:up"));
+        assertThatKeyStaysAfterPromotion(replica);
+    }
 
-        machines.kill(source, disks.get(source.port()), true);
-        assertThat(ask(replica, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+    @Simulated
+    void aReplicaThatWasPausedKeepsKeysThatHaveComeBackInAFullSync() {
+        EmbeddedNode replica = startWithReplica();
+        move(source, target);
         Pause.ms(SETTLE_MS);
-        assertThat(replica.view().myself().isPrimary()).isTrue();
-        assertThat(ask(replica, "CLUSTER", "COUNTKEYSINSLOT", SLOT)).isEqualTo("1");
+        machines.pause(replica, () -> {
+            ask(source, "CLIENT", "KILL", "TYPE", "replica");
+            bringKeyBack();
+            assertThat(ask(source, "DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
+        });
+        assertThatKeyStaysAfterPromotion(replica);
+    }
+
+    @Simulated
+    void aReplicaThatHearsOfTheMoveAfterAFullSyncKeepsKeysThatHaveComeBack() {
+        bringKeyBackBeforeReplicaHearsOfMove(true);
+    }
+
+    @Simulated
+    void aReplicaThatHearsOfTheMoveAfterAPartialSyncKeepsKeysThatHaveComeBack() {
+        bringKeyBackBeforeReplicaHearsOfMove(false);
+    }
+
+    private void bringKeyBackBeforeReplicaHearsOfMove(boolean fullSync) {
+        EmbeddedNode replica = startWithReplica();
+        cluster.nodes().forEach(node -> machines.cutOneWay(node.port(), replica.port()));
+        move(source, target);
+        ask(source, "CLIENT", "KILL", "TYPE", "replica");
+        bringKeyBack();
+        if (fullSync) {
+            assertThat(ask(source, "DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
+        }
+        machines.heal(source.port(), replica.port());
+        Pause.ms(SETTLE_MS);
+        assertThat(replica.view().isOfMyShard(3300)).isTrue();
+        cluster.nodes().forEach(node -> machines.heal(node.port(), replica.port()));
+        assertThatKeyStaysAfterPromotion(replica);
+    }
+
+    @Simulated
+    void aReplicaThatWasNotConnectedLearnsOfAnOpenSlot() {
+        EmbeddedNode replica = startWithReplica();
+        move(source, target);
+        machines.pause(replica, () -> {
+            ask(source, "CLIENT", "KILL", "TYPE", "replica");
+            bringKeyBack();
+        });
+        assertThatKeyStaysAfterPromotion(replica);
+        assertThat(replica.view().importing()).containsOnlyKeys(3300);
+    }
+
+    @Simulated
+    void aReplicaThatHasRestartedWithoutTheDeletionsDeletesTheKeysAsAPrimary() throws IOException {
+        EmbeddedNode replica = startWithReplica();
+        assertThat(ask(replica, "SAVE")).isEqualTo("OK");
+        move(source, target);
+        Pause.ms(SETTLE_MS);
+        machines.kill(source, disks.get(source.port()), true);
+        restart(replica);
+        await().until(() -> ask(replica, "DBSIZE").equals("2"));
+        assertThat(ask(replica, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+        assertThatKeysAreGone(replica);
+        restart(replica);
+        Pause.ms(SETTLE_MS);
+        assertThat(replica.view().importing()).isEmpty();
+    }
+
+    /** The replica hears of the new owner, but the deletions do not reach it. */
+    @Simulated
+    void aPromotedReplicaDeletesWhatItsPrimaryHasLeft() {
+        EmbeddedNode replica = startWithReplica();
+        machines.cutOneWay(source.port(), replica.port());
+        move(source, target);
+        machines.kill(source, disks.get(source.port()), true);
+        await().until(() -> !replica.view().isOfMyShard(3300));
+        assertThat(ask(replica, "DBSIZE")).isEqualTo("2");
+        assertThat(ask(replica, "CLUSTER", "FAILOVER", "FORCE")).isEqualTo("OK");
+        assertThatKeysAreGone(replica);
     }
 
     @Simulated
@@ -168,6 +240,31 @@ class HandedOverKeysTest {
         target = node(16000, 0);
         assertThat(ask(source, "SET", "{b}moved", "1")).isEqualTo("OK");
         assertThat(ask(source, "SET", "{06S}stays", "1")).isEqualTo("OK");
+    }
+
+    /** Returns the replica of the source, after it has had the time for a heartbeat. */
+    private EmbeddedNode startWithReplica() {
+        start(1, "--enable-debug-command", "yes");
+        EmbeddedNode replica = node(3300, 1);
+        await().until(() -> ask(replica, "DBSIZE").equals("2"));
+        Pause.ms(SAVE_MS);
+        return replica;
+    }
+
+    private void bringKeyBack() {
+        assertThat(ask(source, "CLUSTER", "SETSLOT", SLOT, "IMPORTING", target.id().hex())).isEqualTo("OK");
+        assertThat(ask(target, "CLUSTER", "SETSLOT", SLOT, "MIGRATING", source.id().hex())).isEqualTo("OK");
+        assertThat(ask(target, "MIGRATE", "127.0.0.1", Integer.toString(source.port()), "{b}moved", "0", "5000")).isEqualTo("OK");
+    }
+
+    private void assertThatKeyStaysAfterPromotion(EmbeddedNode replica) {
+        Pause.ms(SETTLE_MS);
+        await().until(() -> ask(replica, "INFO", "replication").contains("master_link_status:up"));
+        machines.kill(source, disks.get(source.port()), true);
+        assertThat(ask(replica, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+        Pause.ms(SETTLE_MS);
+        assertThat(replica.view().myself().isPrimary()).isTrue();
+        assertThat(ask(replica, "CLUSTER", "COUNTKEYSINSLOT", SLOT)).isEqualTo("1");
     }
 
     private EmbeddedNode node(int slot, int rank) {

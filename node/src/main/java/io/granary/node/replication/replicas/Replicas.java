@@ -310,6 +310,11 @@ public final class Replicas {
         return allUnderstand(ReplicaCapabilities::movesSlots);
     }
 
+    /** Whether no replica reads the stream at this moment. */
+    public boolean areAbsent() {
+        return Arrays.stream(links.all()).allMatch(link -> link.terms().snapshotOnly());
+    }
+
     /**
      * Whether there are replicas or an append-only file, and all replicas understand messages in the stream about slots that are
      * being imported.
