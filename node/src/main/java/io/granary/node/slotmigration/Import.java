@@ -260,7 +260,10 @@ final class Import implements StreamSource {
             return;
         }
         long offset = services.replicas().offset();
-        services.replicas().acknowledgements().ask();
+        // The question extends the log. If each round asked, each round would wait for an fsync, and none would be quick.
+        if (!services.replicas().acknowledgements().allReached(offset) || !services.gate().get().makeSafe(offset)) {
+            services.replicas().acknowledgements().ask();
+        }
         awaitSafe(offset, onDisk, services.clock().nanos(), patienceNanos, then);
     }
 
