@@ -107,8 +107,8 @@ final class ReplicaInClusterTest {
         Files.delete(cluster.directory().resolve(lost.port() + "/nodes.conf"));
         lost.start();
         try (Jedis blank = JedisClients.connection(lost.port())) {
-            // the replica has asked at least twice
-            await().untilAsserted(() -> assertThat(blank.info("commandstats")).containsPattern("cluster\\|myid:calls=(?!1,)"));
+            // the replica has tried at least twice
+            await().untilAsserted(() -> assertThat(blank.info("commandstats")).containsPattern("cmdstat_ping:calls=(?![12],)"));
             assertThat(blank.info("stats")).contains("sync_full:0");
         }
         assertThat(replica.dbSize()).isEqualTo(1);

@@ -82,7 +82,7 @@ final class Sweep {
         writers.burst(2);
         cause.run();
         nextLine = Simulation.lines().size();
-        Thread.startVirtualThread(this::takeSteps);
+        operator.run(() -> Thread.startVirtualThread(this::takeSteps));
         String chosen = Simulation.chosenCase().orElse(null);
         List<String> cases = new ArrayList<>();
         for (String moment = awaitMoment(); moment != null; moment = awaitMoment()) {
@@ -103,7 +103,6 @@ final class Sweep {
     }
 
     private void takeSteps() {
-        operator.enter();
         for (Step step : steps) {
             cluster.await(step.name, step.attempt);
             Simulation.note(step.name);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A replica of a Redis 8 or Valkey 9 primary gets the same data, although these versions use new commands in the stream. */
 class NewerPrimariesTest {
 
-    private static final String PRIMARY = "a".repeat(40);
+    private static final String PRIMARY = ScriptedPrimary.NODE_ID;
     private static final String MYSELF = "b".repeat(40);
     private static final String JOB = "c".repeat(40);
 

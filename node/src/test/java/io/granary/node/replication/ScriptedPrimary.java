@@ -18,6 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class ScriptedPrimary implements AutoCloseable {
 
     static final String ID = "0123456789abcdef0123456789abcdef01234567";
+    /** Its ID in a cluster. */
+    static final String NODE_ID = "a".repeat(40);
 
     /** The actions of the primary on each connection. */
     interface Script {
@@ -114,8 +116,8 @@ final class ScriptedPrimary implements AutoCloseable {
                 List<String> request = request();
                 switch (request.getFirst()) {
                     case "PING" -> say("+PONG\r\n");
-                    case "REPLCONF" -> say("+OK\r\n");
-                    case "CLUSTER" -> say("-ERR This instance has cluster support disabled\r\n");
+                    case "REPLCONF" -> say(request.get(1).equals("get") ? "-ERR Unrecognized REPLCONF option: get\r\n" : "+OK\r\n");
+                    case "CLUSTER" -> say("$" + NODE_ID.length() + "\r\n" + NODE_ID + "\r\n");
                     default -> {
                         return request;
                     }
