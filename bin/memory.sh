@@ -1,8 +1,10 @@
-# Sourced by granary-server: the size of the Java heap.
+# Sourced by granary-server: the memory of the process, and the size of the Java heap.
 
 # memory_of ROOT: sets memory to the megabytes that this process may use. That is the memory of the machine, or the lowest limit of the
 # control groups around the process, such as a container or a unit of systemd. ROOT is the folder with proc and sys.
+# memory.high counts as a limit, because above it the system slows the process down until it no longer answers. memory_high is set to it, or to 0.
 memory_of() {
+    memory_high=0
     if [ -r "$1/proc/meminfo" ]; then
         read -r _ kilobytes _ < "$1/proc/meminfo"
         memory=$((kilobytes / 1024))
@@ -12,7 +14,10 @@ memory_of() {
     [ -r "$1/proc/self/cgroup" ] || return 0
     while IFS=: read -r _ controllers group; do
         case ,$controllers, in
-            ,,) apply_limits "$1/sys/fs/cgroup" "$group" memory.max ;;
+            ,,) before=$memory
+                apply_limits "$1/sys/fs/cgroup" "$group" memory.high
+                [ "$memory" = "$before" ] || memory_high=$memory
+                apply_limits "$1/sys/fs/cgroup" "$group" memory.max ;;
             *,memory,*) apply_limits "$1/sys/fs/cgroup/memory" "$group" memory.limit_in_bytes ;;
         esac
     done < "$1/proc/self/cgroup"
@@ -33,15 +38,14 @@ apply_limits() {
     done
 }
 
-# heap_of ROOT DATABASES: prints the largest heap in megabytes: a quarter of the memory, and 3 MB for each further database of a cluster.
+# heap_of DATABASES: prints the largest heap in megabytes: a quarter of $memory, and 3 MB for each further database of a cluster.
 # The collection of more than 4 GB could take longer than the node timeout. Above 9999 databases, GRANARY_HEAP has to be set.
 heap_of() {
-    memory_of "$1"
     heap=$((memory / 4))
     [ $heap -ge 48 ] || heap=48
     [ $heap -le 4096 ] || heap=4096
-    case $2 in
+    case $1 in
         ''|0*|*[!0-9]*|?????*) echo $heap ;;
-        *) echo $((heap + ($2 - 1) * 3)) ;;
+        *) echo $((heap + ($1 - 1) * 3)) ;;
     esac
 }

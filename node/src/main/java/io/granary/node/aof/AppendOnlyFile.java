@@ -251,7 +251,8 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         ActiveAof aof = active;
         wake();
         if (aof != null && condition.replica()) {
-            aof.limit(settings.waitingBytesMax());
+            long waiting = aof.writer().unwrittenBytes();
+            aof.limit(condition.processMemory().refusesChanges(waiting) ? waiting / 2 : settings.waitingBytesMax());
         }
         if (state.phase() == Phase.ENDING || state.enabled() != (aof != null)) {
             soon(this::follow);

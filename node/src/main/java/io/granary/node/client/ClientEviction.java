@@ -3,6 +3,7 @@ package io.granary.node.client;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.ProcessMemory;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -10,7 +11,8 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Closes connections whose requests and replies take too much memory together: {@code maxmemory-clients}. Those with the largest buffers go
- * first. The primary, replicas and clients with CLIENT NO-EVICT stay.
+ * first. A client also goes if the process has no memory for its request or its replies. The primary, replicas and clients with
+ * CLIENT NO-EVICT stay.
  */
 final class ClientEviction {
 
@@ -21,9 +23,11 @@ final class ClientEviction {
     /** In bytes. A negative number is a percentage of {@code maxmemory}. */
     private final LongSetting limit;
     private final LongSetting memory;
+    private final ProcessMemory process;
     private final LongAdder evicted = new LongAdder();
 
-    ClientEviction(Configuration configuration) {
+    ClientEviction(Configuration configuration, ProcessMemory process) {
+        this.process = process;
         limit = configuration.number("maxmemory-clients");
         memory = configuration.number("maxmemory");
     }
@@ -37,12 +41,22 @@ final class ClientEviction {
         return session.follower() != null || session.ofPrimary() || session.profile().noEvict() || session.closing();
     }
 
-    /** Whether a client has to go because its own buffers exceed the limit for all clients. The caller closes the connection. */
+    /**
+     * Whether a client has to go because its own buffers exceed the limit for all clients, or the memory of the process. The caller closes
+     * the connection.
+     */
     boolean evicts(ClientSession session, long bytes, NodeLog log) {
-        if (bytes <= bytesMax() || stays(session)) {
+        // a request that runs has its memory already
+        int requestBytes = session.inputBytes();
+        if (requestBytes > 0 && !session.input().isRunning() && process.refusesRequest(requestBytes) && !stays(session)) {
+            tellOfProcess(session, "a request of at least " + requestBytes + " bytes", log);
+        } else if (process.refusesReplies(bytes) && !stays(session)) {
+            tellOfProcess(session, bytes + " waiting bytes", log);
+        } else if (bytes > bytesMax() && !stays(session)) {
+            tell(session, log);
+        } else {
             return false;
         }
-        tell(session, log);
         return true;
     }
 
@@ -78,6 +92,11 @@ final class ClientEviction {
     private void tell(ClientSession session, NodeLog log) {
         evicted.increment();
         log.notice("Evicting client: " + ClientText.of(session));
+    }
+
+    private void tellOfProcess(ClientSession session, String what, NodeLog log) {
+        evicted.increment();
+        log.warning("Closing a client with " + what + ", because " + process.shortage() + ": " + ClientText.of(session));
     }
 
     long count() {

@@ -6,6 +6,7 @@ import io.granary.node.config.LongSetting;
 import io.granary.node.config.OpenFiles;
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.config.TextSetting;
+import io.granary.node.process.ProcessMemory;
 import io.granary.resp.RequestLimits;
 import java.util.List;
 
@@ -36,9 +37,9 @@ public final class ClientLimits {
     private volatile RequestLimits ofKnown;
     private volatile RequestLimits ofStrangers;
 
-    public ClientLimits(Configuration configuration) {
+    public ClientLimits(Configuration configuration, ProcessMemory memory) {
         users = new UserShares(configuration);
-        eviction = new ClientEviction(configuration);
+        eviction = new ClientEviction(configuration, memory);
         clientsMax = configuration.number("maxclients");
         inputBytesMax = configuration.number("client-query-buffer-limit");
         bulkBytesMax = configuration.number("proto-max-bulk-len");

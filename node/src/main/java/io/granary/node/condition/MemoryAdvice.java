@@ -5,17 +5,16 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.system.Machine;
 import org.jspecify.annotations.Nullable;
 
-/** Warns at once if the machine, or the container, has less memory than {@code maxmemory} and the JVM may need together. */
+/** Warns at once if the machine, or the container, has less memory than the rule of the manual gives a node with its {@code maxmemory}. */
 public final class MemoryAdvice {
 
     private static final long MEGABYTE = 1 << 20;
 
-    /** What the JVM needs besides the heap in a busy node: classes, compiled code, threads and buffers. */
-    private static final long OUTSIDE_HEAP_BYTES = 64 * MEGABYTE;
+    /** What the JVM needs in a busy node: its heap, classes, compiled code and threads. */
+    private static final long JVM_BYTES = 128 * MEGABYTE;
 
-    /** Data of this size take a quarter more if the sizes of values change, and then gaps remain between them. */
-    private static final int LIMIT_SHARE = 4;
-    private static final int FRAGMENTED_SHARE = 5;
+    /** The data with their gaps, and as much again: for the new data of a replica in a full sync, or for the buffers of a primary. */
+    private static final double DATA_FACTOR = 2.5;
 
     private MemoryAdvice() {}
 
@@ -26,21 +25,21 @@ public final class MemoryAdvice {
     }
 
     private static void give(LongSetting limit, NodeLog log) {
-        String advice = limit.value() == 0 ? null : of(limit.value(), Machine.memoryBytes(), Runtime.getRuntime().maxMemory());
+        String advice = limit.value() == 0 ? null : of(limit.value(), Machine.memoryBytes());
         if (advice != null) {
             log.warning(advice);
         }
     }
 
-    /** The warning, or null if everything fits. All arguments are in bytes. */
-    static @Nullable String of(long limit, long machine, long heapMax) {
-        long jvm = heapMax + OUTSIDE_HEAP_BYTES;
-        long fitting = (machine - jvm) / FRAGMENTED_SHARE * LIMIT_SHARE;
+    /** The warning, or null if everything fits. Both arguments are in bytes. */
+    static @Nullable String of(long limit, long machine) {
+        long fitting = (long) ((machine - JVM_BYTES) / DATA_FACTOR);
         if (limit <= fitting) {
             return null;
         }
         return "maxmemory does not fit: it is " + limit / MEGABYTE + " MB, but there are only " + machine / MEGABYTE
-                + " MB, also for fragmentation and up to " + jvm / MEGABYTE + " MB of the JVM. The system may kill the node before it reaches "
-                + "the limit. " + (fitting >= MEGABYTE ? "Set maxmemory to " + fitting / MEGABYTE + "mb or less." : "Give the node more memory.");
+                + " MB. A node needs two and a half times its maxmemory, and 128 MB more. With less, it may drop replicas and clients, and "
+                + "the system may kill it during a full sync. "
+                + (fitting >= MEGABYTE ? "Set maxmemory to " + fitting / MEGABYTE + "mb or less." : "Give the node more memory.");
     }
 }

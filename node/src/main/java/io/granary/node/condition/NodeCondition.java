@@ -1,6 +1,7 @@
 package io.granary.node.condition;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.granary.node.process.ProcessMemory;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
@@ -49,6 +50,7 @@ public final class NodeCondition {
     @GuardedBy("this")
     private Runnable listener = () -> { };
     private volatile @Nullable ClientRules rules;
+    private volatile ProcessMemory processMemory = ProcessMemory.unlimited();
 
     /** The clients that wait for the end of a pause, for held slots, or for the promotion of this node. */
     public ClientDelays delays() {
@@ -171,6 +173,16 @@ public final class NodeCondition {
     public synchronized void unwritten(@Nullable String reason) {
         unwritten = reason == null ? null : Errors.unwritten(reason);
         refresh();
+    }
+
+    /** Sets the memory of the process, before the parts of the node are made. */
+    public void processMemory(ProcessMemory memory) {
+        processMemory = memory;
+    }
+
+    /** Decides whether large buffers may grow. */
+    public ProcessMemory processMemory() {
+        return processMemory;
     }
 
     /** Sets the rules of a test, before the node starts. */

@@ -25,14 +25,20 @@ final class FreePages {
     private final @Nullable MethodHandle memset;
     private final @Nullable MethodHandle mallocTrim;
 
-    private FreePages(boolean linux) {
-        madvise = linux ? onHeap("madvise") : null;
-        memset = linux ? onHeap("memset") : null;
+    private FreePages(boolean heap) {
+        boolean linux = System.getProperty("os.name").equals("Linux");
+        madvise = linux && heap ? onHeap("madvise") : null;
+        memset = linux && heap ? onHeap("memset") : null;
         mallocTrim = linux ? trim() : null;
     }
 
     static FreePages ofThisSystem() {
-        return new FreePages(System.getProperty("os.name").equals("Linux"));
+        return new FreePages(true);
+    }
+
+    /** Only the pages of the C library. The calls for the heap would cost the JVM 0.1 s. */
+    static FreePages ofLibrary() {
+        return new FreePages(false);
     }
 
     /** A function that takes an address in the heap and two numbers. */

@@ -263,7 +263,7 @@ final class Export implements Runnable {
             reach(JobState.READING_ESTABLISH_RESPONSE);
             patiently(() -> open.order(settings.patienceMs(), begin()));
             SlotExportQueue outflow = new SlotExportQueue(
-                    services.allocator().get(), settings::outputBytes,
+                    services.allocator().get(), settings::outputBytes, services.condition().processMemory(),
                     new LastUse(services.memory().policy(), settings.decayMinutes(), services.clock().unixMs()),
                     services.keyspace().newTrees());
             try {

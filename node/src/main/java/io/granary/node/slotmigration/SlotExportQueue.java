@@ -2,6 +2,7 @@ package io.granary.node.slotmigration;
 
 import io.granary.modules.DataTypes;
 import io.granary.node.changes.Propagation;
+import io.granary.node.process.ProcessMemory;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
 import io.granary.slots.command.Effects;
@@ -56,6 +57,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
     private final boolean[] followed = new boolean[Slot.COUNT];
 
     private final LongSupplier bytesMax;
+    private final ProcessMemory memory;
     private final LastUse lastUse;
     private final LargeValues largeValues;
 
@@ -85,8 +87,9 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
      * @param lastUse the eviction figures to send; keys that have expired at its clock are not sent
      * @param trees for the snapshot thread
      */
-    SlotExportQueue(ByteBufAllocator allocator, LongSupplier bytesMax, LastUse lastUse, Trees trees) {
+    SlotExportQueue(ByteBufAllocator allocator, LongSupplier bytesMax, ProcessMemory memory, LastUse lastUse, Trees trees) {
         this.bytesMax = bytesMax;
+        this.memory = memory;
         this.lastUse = lastUse;
         this.blocks = new RequestBlocks(allocator);
         this.records = new RecordRequests(blocks, lastUse.unit());
@@ -228,6 +231,8 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         long most = bytesMax.getAsLong();
         if (most > 0 && waiting > most + READY_BYTES) {
             breakOff("writers changed more than the client-output-buffer-limit of replicas allows to wait");
+        } else if (waiting > READY_BYTES && memory.refusesChanges(waiting - READY_BYTES)) {
+            breakOff("no more changes can wait for the target, because " + memory.shortage());
         }
     }
 

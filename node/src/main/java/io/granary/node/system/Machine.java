@@ -13,6 +13,9 @@ public final class Machine {
     private static final Path MEMORY = Path.of("/proc/meminfo");
     private static final Path STAT = Path.of("/proc/self/stat");
 
+    /** The JVM does not know {@code memory.high} of control groups, so {@code granary-server} passes it; 0 for none. */
+    private static final String MEMORY_HIGH_MB = "granary.memory-high-mb";
+
     /** Clock ticks a second in /proc: fixed at 100 for programs on Linux, whatever the kernel's own rate. */
     private static final double TICKS_PER_SECOND = 100;
 
@@ -21,9 +24,16 @@ public final class Machine {
     /** Processor time of the process so far. */
     public record CpuTime(double userSeconds, double systemSeconds) {}
 
-    /** Memory in bytes. */
+    /** The memory of the machine, or the limit of the control groups around the process, in bytes. */
     public static long memoryBytes() {
-        return system().getTotalMemorySize();
+        long high = Long.getLong(MEMORY_HIGH_MB, 0) << 20;
+        long total = system().getTotalMemorySize();
+        return high > 0 ? Math.min(high, total) : total;
+    }
+
+    /** Whether {@code granary-server} has started this process, so that it contains nothing but a node. */
+    public static boolean isServer() {
+        return System.getProperty(MEMORY_HIGH_MB) != null;
     }
 
     /**

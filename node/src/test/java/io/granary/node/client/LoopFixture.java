@@ -34,6 +34,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.metrics.LatencyEvents;
 import io.granary.node.metrics.SlowLog;
 import io.granary.node.metrics.Statistics;
+import io.granary.node.process.ProcessMemory;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.routing.Endpoints;
@@ -134,7 +135,8 @@ final class LoopFixture implements AutoCloseable {
         this.keyspace = keyspace;
         UnitLog units = unitLog.apply(keyspace);
         Users users = new Users(this::table, () -> false, new AclLog(() -> 128));
-        registry = new ClientRegistry(new ClientLimits(configuration), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
+        registry = new ClientRegistry(
+                new ClientLimits(configuration, ProcessMemory.unlimited()), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
         PauseBarrier barrier = new PauseBarrier(keyspace);
         BusyScripts busyScripts = new BusyScripts(condition, keyspace);
         List<List<? extends Command<? super NodeCall>>> families = new ArrayList<>(DataCommands.FAMILIES);

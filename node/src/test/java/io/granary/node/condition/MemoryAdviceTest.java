@@ -13,10 +13,10 @@ class MemoryAdviceTest {
     private static final long MEGABYTE = 1 << 20;
 
     @Test
-    void theJvmAndFragmentationNeedMemoryBesidesTheData() {
-        assertThat(MemoryAdvice.of(102 * MEGABYTE, 256 * MEGABYTE, 64 * MEGABYTE)).isNull();
-        assertThat(MemoryAdvice.of(103 * MEGABYTE, 256 * MEGABYTE, 64 * MEGABYTE)).contains("Set maxmemory to 102mb or less");
-        assertThat(MemoryAdvice.of(MEGABYTE, 100 * MEGABYTE, 48 * MEGABYTE)).contains("Give the node more memory");
+    void theAdviceIsTheRuleOfTheManual() {
+        assertThat(MemoryAdvice.of(51 * MEGABYTE, 256 * MEGABYTE)).isNull();
+        assertThat(MemoryAdvice.of(52 * MEGABYTE, 256 * MEGABYTE)).contains("Set maxmemory to 51mb or less");
+        assertThat(MemoryAdvice.of(MEGABYTE, 100 * MEGABYTE)).contains("Give the node more memory");
     }
 
     @Test

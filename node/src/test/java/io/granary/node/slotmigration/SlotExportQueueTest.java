@@ -14,6 +14,7 @@ import io.granary.node.changes.Propagation;
 import io.granary.node.changes.UnreadLog;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.StreamException;
+import io.granary.node.process.ProcessMemory;
 import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
 import io.granary.resp.RequestLimits;
@@ -58,7 +59,8 @@ class SlotExportQueueTest {
 
     private final Keyspace source = keyspace();
     private final Keyspace target = keyspace();
-    private final SlotExportQueue outflow = new SlotExportQueue(PooledByteBufAllocator.DEFAULT, () -> 0, USE, source.newTrees());
+    private final SlotExportQueue outflow =
+            new SlotExportQueue(PooledByteBufAllocator.DEFAULT, () -> 0, ProcessMemory.unlimited(), USE, source.newTrees());
 
     private static Keyspace keyspace() {
         return new Keyspace(NativeMemory.reserve(1L << 30, MemoryOptions.TEST), new KeyHash(1, 2), 1, true, 64);

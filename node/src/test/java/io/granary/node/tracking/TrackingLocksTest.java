@@ -11,6 +11,7 @@ import io.granary.node.client.ClientRegistry;
 import io.granary.node.config.Configuration;
 import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.ProcessMemory;
 import io.granary.node.process.Shutdown;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandTable;
@@ -31,7 +32,8 @@ class TrackingLocksTest {
     private static ClientRegistry registry(Configuration configuration, Keyspace keyspace) {
         Users users = new Users(() -> new CommandTable<>(DataCommands.FAMILIES), () -> false, new AclLog(() -> 128));
         Faults faults = new Faults(NodeLog.silent(), Clock.SYSTEM, new Shutdown(), () -> { });
-        return new ClientRegistry(new ClientLimits(configuration), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
+        return new ClientRegistry(
+                new ClientLimits(configuration, ProcessMemory.unlimited()), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
     }
 
     /** A flush holds a lock while it asks how many clients there are. */

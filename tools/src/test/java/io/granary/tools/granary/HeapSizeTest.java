@@ -20,6 +20,7 @@ class HeapSizeTest {
             a container            | 8  | 0::/                        | memory.max                          | 268435456           | 64
             a tiny container       | 8  | 0::/                        | memory.max                          | 134217728           | 48
             a unit of systemd      | 8  | 0::/system.slice/g.service  | system.slice/g.service/memory.max   | 2147483648          | 512
+            a unit with MemoryHigh | 8  | 0::/system.slice/g.service  | system.slice/g.service/memory.high  | 1073741824          | 256
             a slice of systemd     | 8  | 0::/system.slice/g.service  | system.slice/memory.max             | 1073741824          | 256
             a container, version 1 | 8  | 4:memory:/docker/1f         | memory/memory.limit_in_bytes        | 536870912           | 128
             a unit, version 1      | 8  | 4:cpu,memory:/g.service     | memory/g.service/memory.limit_in_bytes | 536870912        | 128
@@ -30,9 +31,10 @@ class HeapSizeTest {
         write(root.resolve("proc/meminfo"), "MemTotal:       " + (machineGb << 20) + " kB\nMemFree:        1 kB");
         write(root.resolve("proc/self/cgroup"), "9:name=systemd:/\n" + group);
         write(root.resolve("sys/fs/cgroup").resolve(file), limit);
-        Process shell = new ProcessBuilder("sh", "-euc", ". ../bin/memory.sh; heap_of \"$0\" 1", root.toString())
+        Process shell = new ProcessBuilder("sh", "-euc", ". ../bin/memory.sh; memory_of \"$0\"; heap_of 1; echo $memory_high", root.toString())
                 .redirectErrorStream(true).start();
-        assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8)).as(place).isEqualTo(heapMb + "\n");
+        assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8)).as(place)
+                .isEqualTo(heapMb + "\n" + (file.endsWith("memory.high") ? Long.parseLong(limit) >> 20 : 0) + "\n");
     }
 
     private static void write(Path file, String text) throws IOException {

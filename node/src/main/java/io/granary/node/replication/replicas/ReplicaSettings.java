@@ -81,6 +81,10 @@ final class ReplicaSettings {
         return delaying.value();
     }
 
+    long backlogBytes() {
+        return backlogBytes.value();
+    }
+
     /** How long the history is kept without a replica; 0 for ever. */
     long backlogNanos() {
         return TimeUnit.SECONDS.toNanos(backlogSeconds.value());

@@ -2,6 +2,7 @@ package io.granary.node.replication.replicas;
 
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.ProcessMemory;
 import io.granary.node.system.Clock;
 import java.util.concurrent.TimeUnit;
 
@@ -21,6 +22,7 @@ final class ReplicaUpkeep {
     private final SyncCounts counts;
     private final Backlog backlog;
     private final GoodReplicas good;
+    private final ProcessMemory memory;
     private final Clock clock;
     private final NodeLog log;
     private long seconds;
@@ -28,7 +30,7 @@ final class ReplicaUpkeep {
 
     ReplicaUpkeep(
             ReplicaLinks links, ReplicaSettings settings, StreamRequests requests, FullSyncs fullSyncs, SlowReplicas slow, SyncCounts counts,
-            Backlog backlog, GoodReplicas good, Clock clock, NodeLog log) {
+            Backlog backlog, GoodReplicas good, ProcessMemory memory, Clock clock, NodeLog log) {
         this.links = links;
         this.settings = settings;
         this.requests = requests;
@@ -37,6 +39,7 @@ final class ReplicaUpkeep {
         this.counts = counts;
         this.backlog = backlog;
         this.good = good;
+        this.memory = memory;
         this.clock = clock;
         this.log = log;
         secondNanos = clock.nanos();
@@ -46,8 +49,13 @@ final class ReplicaUpkeep {
     void wake(boolean first) {
         OutputBufferLimits.Limit limit = settings.output();
         for (ReplicaLink link : links.all()) {
-            if (limit.hard() != 0 && link.waitingBytes() > limit.hard()) {
+            long waiting = link.waitingBytes();
+            if (limit.hard() != 0 && waiting > limit.hard()) {
                 dropIfSlow(link, limit);
+            }
+            // the backlog is kept in any case
+            if (waiting > settings.backlogBytes() && !link.isGone() && memory.refusesChanges(waiting)) {
+                dropForMemory(link, waiting);
             }
             link.wake(first);
         }
@@ -64,6 +72,15 @@ final class ReplicaUpkeep {
         log.warning("Client " + link.text() + " scheduled to be closed ASAP for overcoming of output buffer limits. "
                 + link.waitingBytes() + " bytes wait for replica " + link.name() + " (" + link.phase().text()
                 + "); it may be up to " + slow.allowance(link.name()) + " times the limit behind when it comes back");
+    }
+
+    private void dropForMemory(ReplicaLink link, long waitingBytes) {
+        if (link.drop()) {
+            slow.dropped(link.name(), waitingBytes, clock.nanos());
+            counts.tooSlow();
+            log.warning("Disconnecting replica " + link.name() + " (" + link.phase().text() + "), for which " + waitingBytes
+                    + " bytes wait, because " + memory.shortage());
+        }
     }
 
     /** Called ten times a second, or once in an idle node, always on the same event loop. */

@@ -77,7 +77,7 @@ public final class Replicas {
         backlog = new Backlog(history, links, settings, keyspace, condition, ids, clock, log);
         partialSyncs = new PartialSyncs(history, log);
         fullSyncs = new FullSyncs(this, snapshots, ids::randomName);
-        upkeep = new ReplicaUpkeep(links, settings, requests, fullSyncs, slow, counts, backlog, good, clock, log);
+        upkeep = new ReplicaUpkeep(links, settings, requests, fullSyncs, slow, counts, backlog, good, condition.processMemory(), clock, log);
         history.onMore(this::streamed);
         snapshots.onEnd(fullSyncs::look);
         keyspace.onFlush(database -> {
