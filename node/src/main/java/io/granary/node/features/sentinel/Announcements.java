@@ -22,7 +22,13 @@ final class Announcements {
 
     private record Server(Place place, boolean down, boolean failed) {}
 
-    record Event(String channel, String message) {}
+    record Event(String channel, String message) {
+
+        /** Whether the event says that another Sentinel is new, or answers again. */
+        boolean welcomesSentinel() {
+            return message.startsWith("sentinel ") && !channel.equals("+sdown");
+        }
+    }
 
     /** A change. Its events depend on the client, because clients are told different addresses. */
     @FunctionalInterface

@@ -74,8 +74,17 @@ final class Subscriptions {
         if (channels.contains(event.channel())) {
             push(reply, "message", event.channel(), event.message());
         }
-        patterns.stream().filter(pattern -> Glob.of(pattern, false).matches(event.channel()))
+        patterns.stream().filter(pattern -> Glob.of(pattern, false).matches(event.channel()) && !endsLettuce(pattern, event))
                 .forEach(pattern -> push(reply, "pmessage", pattern, event.channel(), event.message()));
+    }
+
+    /**
+     * Lettuce subscribes to {@code *}. After such an event, it connects to those of its Sentinels that it has never reached. If none of them
+     * answers, it ends all its subscriptions, and misses each later failover ({@code SentinelTopologyRefresh} in Lettuce 7.7). A node that
+     * was removed or has not joined is enough for that. node-redis needs the events, and subscribes to them by their names.
+     */
+    private static boolean endsLettuce(String pattern, Announcements.Event event) {
+        return pattern.equals("*") && event.welcomesSentinel();
     }
 
     private static void push(ReplyWriter reply, String... words) {

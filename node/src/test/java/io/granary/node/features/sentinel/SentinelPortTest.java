@@ -105,8 +105,10 @@ class SentinelPortTest {
             String from = "127.0.0.1 " + sentinels.standalone().get(old);
             String to = "127.0.0.1 " + sentinels.standalone().get(changes.syncedReplica());
             String sentinel = "sentinel " + old.id().hex() + " 127.0.0.1 " + sentinels.ports().get(old) + " @ mymaster ";
-            try (Wire subscriber = Wire.to(sentinels.ports().get(cluster.node(2)))) {
-                subscriber.request("PSUBSCRIBE", "*").frame();
+            int port = sentinels.ports().get(cluster.node(2));
+            try (Wire subscriber = Wire.to(port); Wire lettuce = Wire.to(port)) {
+                subscriber.request("PSUBSCRIBE", "[-+]*").frame();
+                lettuce.request("PSUBSCRIBE", "*").frame();
                 changes.silence(_ -> assertThat(eventsUntil(subscriber, "+slave"))
                         .containsSubsequence("+sdown master mymaster " + from, "+odown master mymaster " + from + " #quorum 2/2")
                         .endsWith("+switch-master mymaster " + from + " " + to,
@@ -116,6 +118,11 @@ class SentinelPortTest {
                 int moved = StandalonePorts.open(old, "sentinel-port");
                 assertThat(eventsUntil(subscriber, "+sentinel"))
                         .containsExactly("+sentinel sentinel " + old.id().hex() + " 127.0.0.1 " + moved + " @ mymaster " + to);
+
+                changes.failOver();
+                assertThat(eventsUntil(lettuce, "+switch-master mymaster " + to)).as("the events for the pattern *")
+                        .anyMatch(event -> event.startsWith("+sdown sentinel"))
+                        .noneMatch(event -> event.startsWith("-sdown sentinel") || event.startsWith("+sentinel"));
             }
         }
     }
