@@ -10,6 +10,7 @@ import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.Joining;
 import io.granary.tools.cluster.JoiningPromise;
 import io.granary.tools.cluster.Links;
+import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -63,6 +65,11 @@ final class AddNodeCommand implements Callable<Integer> {
         Deadline deadline = options.deadline();
         try (Links links = new Links(options.access())) {
             NodeReport primary = primaryFor(survey, fresh);
+            boolean follows = primary != null && !fresh.self().primaryId().equals(primary.id());
+            Optional<String> lack = follows ? MemoryLimit.lackAsPrimary(fresh, primary, false, survey) : Optional.empty();
+            if (lack.isPresent()) {
+                throw new IOException("the new replica is too small; nothing was changed\n" + lack.get());
+            }
             Joining joining = new Joining(survey, fresh, links);
             JoiningPromise promise = new JoiningPromise(survey, fresh, links);
             boolean added = !joining.isMember();
@@ -72,7 +79,7 @@ final class AddNodeCommand implements Callable<Integer> {
                 join(joining, primary == null, deadline);
             }
             promise.awaitTakenOver(deadline);
-            if (primary != null && !fresh.self().primaryId().equals(primary.id())) {
+            if (follows) {
                 options.screen().say("... waiting until it has the data of " + primary.address());
                 require(Joining.follow(fresh, primary, links, deadline), "has not the data of " + primary.address());
             }

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 
 /** {@code failover}, {@code add-node} and {@code del-node} on three primaries with a replica each. */
 @Tag("system")
+@Tag(StoryPromise.TAG)
 class MembershipVerbsTest {
 
     private static final int TIMEOUT_MS = 5000;
@@ -25,7 +26,7 @@ class MembershipVerbsTest {
 
     @BeforeEach
     void start() {
-        cluster = EmbeddedCluster.startWithReplicas(3, 1, "--repl-diskless-sync-delay", "0");
+        cluster = EmbeddedCluster.startWithReplicas(3, 1, StoryPromise.directives("--repl-diskless-sync-delay", "0"));
         any = cluster.node(0).address();
     }
 
@@ -175,6 +176,21 @@ class MembershipVerbsTest {
             tell(cluster.node(2), "SET", "a", "x".repeat(10_000));
 
             assertThat(Run.expecting(1, "del-node", any, empty).err()).contains("do not fit into", "nothing was changed");
+        }
+    }
+
+    @Simulated
+    void aNewReplicaNeedsRoomForTheDataOfItsPrimary() throws IOException {
+        try (EmbeddedCluster fresh = EmbeddedCluster.unformed(1, "--maxmemory", "1mb")) {
+            String[] addNode = {"add-node", fresh.node(0).address(), any, "--primary-id", any};
+            tell(cluster.node(0), "SET", "b", "x".repeat(2_000_000));
+
+            Run refused = Run.expecting(1, addNode);
+
+            assertThat(refused.err()).contains("too small; nothing was changed", "do not fit into " + fresh.node(0).address());
+            assertThat(tell(fresh.node(0), "CLUSTER", "INFO")).contains("cluster_known_nodes:1");
+            Run.following(refused.err().strip());
+            Run.expecting(0, addNode);
         }
     }
 
