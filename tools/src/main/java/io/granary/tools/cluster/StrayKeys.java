@@ -5,10 +5,12 @@ import io.granary.resp.Frame.ErrorFrame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
+import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +20,7 @@ public record StrayKeys(Map<NodeReport, SlotSet> slots) {
 
     /** The number of queries that are sent before their replies are read. */
     private static final int BATCH = 512;
+    private static final int STALL_MS = 3000;
 
     /** Asks every primary for keys in all slots that it does not own. */
     public static StrayKeys in(Survey survey, Access access) throws IOException {
@@ -31,6 +34,27 @@ public record StrayKeys(Map<NodeReport, SlotSet> slots) {
             }
         }
         return new StrayKeys(found);
+    }
+
+    /**
+     * Waits while the source of a move deletes its keys of the moved slots. Until then the cluster counts them twice, and the source cannot
+     * leave. Returns also if the node fails, or if the number of these keys does not fall any more.
+     */
+    public static void awaitDeletion(Address source, Access access) {
+        try {
+            long left = at(source, access);
+            while (left > 0) {
+                long before = left;
+                left = Deadline.inMs(STALL_MS).await(() -> at(source, access) < before) ? at(source, access) : 0;
+            }
+        } catch (IOException _) {
+            // The node finishes the deletion after its next start.
+        }
+    }
+
+    private static long at(Address address, Access access) throws IOException {
+        NodeReport node = NodeReport.of(address, access);
+        return node.reachable() && node.isPrimary() ? Arrays.stream(counts(node, SlotSet.ALL.minus(node.slots()), access)).asLongStream().sum() : 0;
     }
 
     /**

@@ -6,9 +6,11 @@ import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.StopSign;
+import io.granary.tools.cluster.StrayKeys;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.plan.SlotCosts;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -37,7 +39,8 @@ public final class EarlierMigrations {
 
     private void await(NodeReport source) throws IOException {
         try (Connection connection = Connection.open(source.address(), access)) {
-            for (MigrationJob job : MigrationJob.of(connection)) {
+            List<MigrationJob> jobs = MigrationJob.of(connection);
+            for (MigrationJob job : jobs) {
                 if (job.isExport() && job.isRunning()) {
                     NodeReport target = survey.find(job.targetId()).orElseThrow(() -> new IOException(
                             "slots are on their way to " + job.targetId() + ", which is not in the cluster any more"));
@@ -47,6 +50,9 @@ public final class EarlierMigrations {
                             .await(connection, target, job.name(), _ -> { });
                     tell.accept(ended.hasSucceeded() ? "It is done" : "It was rolled back (" + ended.outcome() + ")");
                 }
+            }
+            if (jobs.stream().anyMatch(MigrationJob::isExport)) {
+                StrayKeys.awaitDeletion(source.address(), access);
             }
         } catch (ErrorReply _) {
             // This node does not support such migrations.

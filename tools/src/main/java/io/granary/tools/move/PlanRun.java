@@ -9,6 +9,7 @@ import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.OwnerMessages;
 import io.granary.tools.cluster.StopSign;
+import io.granary.tools.cluster.StrayKeys;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.cluster.Together;
 import io.granary.tools.plan.Move;
@@ -79,6 +80,9 @@ public final class PlanRun {
             left = left.stream().filter(move -> !next.contains(move)).toList();
         }
         spread();
+        for (String source : ways.keySet().stream().filter(move -> ways.get(move) instanceof Migrations).map(Move::source).distinct().toList()) {
+            StrayKeys.awaitDeletion(node(source).address(), access);
+        }
     }
 
     /**
