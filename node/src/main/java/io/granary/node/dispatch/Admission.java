@@ -174,7 +174,8 @@ final class Admission {
         if (session.follower() != null && (flags & (FOR_DATA | WRITES)) != 0) {
             return new Verdict.Refuse(REPLICA, false);
         }
-        if (services.condition().delays().suspends(session, (flags & WRITES) != 0)) {
+        // an operator has to log in before PROBLEMS can tell of the pause
+        if (!command.name().equals("AUTH") && services.condition().delays().suspends(session, (flags & WRITES) != 0)) {
             return Verdict.Wait.FOR_RESUME;
         }
         boolean writes = needsLease(flags, services.condition().replica());

@@ -36,6 +36,16 @@ class ProblemsTest {
     }
 
     @Test
+    void aPauseOfAllClientsDoesNotDelayTheLoginForTheList() {
+        configure("requirepass", "secret");
+        assertThat(operator.ask("CLIENT", "PAUSE", "600000", "ALL")).isEqualTo("OK");
+        try (Wire late = Wire.to(node)) {
+            assertThat(late.ask("AUTH", "secret")).isEqualTo("OK");
+            Reported.await(() -> Reported.by(late), ProblemCode.PAUSED, NO_SERVICE);
+        }
+    }
+
+    @Test
     void aBusyScriptDoesNotDelayTheList() {
         client.request("EVAL", "while true do end", "0");
         awaitProblem(ProblemCode.SCRIPT_BUSY, NO_SERVICE);
