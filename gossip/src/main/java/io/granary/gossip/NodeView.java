@@ -56,9 +56,9 @@ public record NodeView(
         return port == 0 ? tlsPort : port;
     }
 
-    /** The address for clients, for messages. */
+    /** The address for clients, for messages. The ID stands for a node whose address another node has taken. */
     public String address() {
-        return ip + ":" + knownPort();
+        return is(NodeFlag.NOADDR) ? id.hex() : ip + ":" + knownPort();
     }
 
     public boolean is(NodeFlag flag) {

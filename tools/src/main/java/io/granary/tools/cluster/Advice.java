@@ -42,6 +42,10 @@ final class Advice {
 
     /** The next step for a problem of a node, as a sentence without its full stop. */
     String about(NodeReport node, NodeProblem problem) {
+        if (!node.reachable()) {
+            // It has told no figures for a command, and would not run one. A pause of all commands also holds CLIENT UNPAUSE.
+            return problem.is(ProblemCode.PAUSED) ? "Wait for the end of the pause" : problem.advice();
+        }
         List<NodeReport> involved = survey.involved(problem);
         return switch (problem.known()) {
             case NO_MAJORITY, SHARD_FAILED, UNCONFIRMED_SLOTS, NO_LEASE, NO_ELECTION ->
@@ -160,6 +164,9 @@ final class Advice {
         String rescue = survey.caller().rescue();
         if (problem.startsWith("NOPERM")) {
             return "Log in as another user (--user NAME --askpass)" + (rescue.isEmpty() ? "" : ", or give this one all rights: " + rescue);
+        }
+        if (problem.startsWith(NodeReport.HANDSHAKE_FAILS)) {
+            return "Give the node and this tool (--cacert, --cert, --key) valid certificates of an authority that both trust";
         }
         if (!survey.answering().isEmpty()) {
             return "Give it the password of the other nodes: log in with its own, and run " + survey.caller().program() + " call " + node.address()

@@ -14,6 +14,7 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param cluster the reply to CLUSTER INFO
  * @param info the reply to INFO
  * @param keys the number of keys of the node, or -1
- * @param told the reply to PROBLEMS; null if the node has not given one
+ * @param told the reply to PROBLEMS; null if the node has not given one. After a failure, an error in its place counts as an empty list,
+ *     because it shows that the node runs
  */
 public record NodeReport(
         Address address, @Nullable String problem, boolean refused, @Nullable NodeEntry self, List<NodeEntry> known, InfoText cluster,
@@ -39,6 +41,7 @@ public record NodeReport(
     private static final String LOADING = "loading, ";
     /** The {@link #problem} of a node that {@link #holdsAllCommands}. */
     public static final String PAUSED = "paused by CLIENT PAUSE";
+    static final String HANDSHAKE_FAILS = "the TLS handshake fails: ";
     private static final String NO_PASSWORD = "asks for a password: -a, or GRANARY_PASSWORD";
 
     /** The report of a node that does not answer PROBLEMS. */
@@ -56,9 +59,11 @@ public record NodeReport(
     /** Asks the node at {@code address}. No question reads keys, because a read may wait for a lease, a quorum or a script. */
     static NodeReport of(Address address, Access access) {
         List<NodeProblem> told = null;
+        boolean answered = false;
         InfoText info = NOTHING;
         try (Connection connection = Connection.open(address, access)) {
             told = askProblems(connection);
+            answered = true;
             if (holdsAllCommands(told)) {
                 return new NodeReport(address, PAUSED, false, null, List.of(), NOTHING, NOTHING, -1, told);
             }
@@ -72,7 +77,8 @@ public record NodeReport(
             // Redis answers only few commands until its data are loaded
             String problem = info.number("loading") != 1 ? reason(e, access)
                     : LOADING + info.text("loading_loaded_perc") + " %, about " + info.text("loading_eta_seconds") + " s left";
-            return new NodeReport(address, problem, isRefusal(e), null, List.of(), NOTHING, NOTHING, -1, told);
+            return new NodeReport(address, problem, isRefusal(e), null, List.of(), NOTHING, NOTHING, -1,
+                    answered && told == null ? List.of() : told);
         }
     }
 
@@ -114,6 +120,8 @@ public record NodeReport(
         return switch (e) {
             case UnknownHostException _ -> "unknown host";
             case SocketTimeoutException _ -> "no answer within " + access.timeoutMs() / 1000.0 + " s";
+            // a proxy also accepts and closes connections to a node that is down
+            case SSLHandshakeException failed when !(failed.getCause() instanceof IOException) -> HANDSHAKE_FAILS + Reason.of(failed);
             case ErrorReply refused when refused.getMessage().startsWith("NOAUTH") ->
                     NO_PASSWORD;
             default -> Reason.of(e);
@@ -136,7 +144,7 @@ public record NodeReport(
     public List<NodeProblem> problems() {
         if (problem != null) {
             boolean explained = told != null && told.stream().anyMatch(each -> each.effect() == Effect.NO_SERVICE) || holdsAllCommands(told);
-            return !runs() || refused || locksOut() ? List.of() : explained ? Objects.requireNonNull(told) : List.of(Guesses.aboutBusy(this, problem));
+            return !answersLater() ? List.of() : explained ? Objects.requireNonNull(told) : List.of(Guesses.aboutBusy(this, problem));
         }
         List<NodeProblem> problems = told == null ? Guesses.about(this) : told;
         // the state may also have changed between two questions
@@ -219,6 +227,11 @@ public record NodeReport(
         return problem == null || refused || told != null || locksOut() || isBusy(problem);
     }
 
+    /** Whether the node runs, and will tell its state later. */
+    public boolean answersLater() {
+        return !reachable() && runs() && !refused && !locksOut();
+    }
+
     /** Whether the node tells its state only when it has loaded its data. */
     public boolean loads() {
         return problem != null && (problem.startsWith(LOADING) || problem.startsWith("LOADING "));
@@ -229,9 +242,9 @@ public record NodeReport(
         return problem != null && isLockout(problem);
     }
 
-    /** Whether this {@linkplain #reason reason} is about the rights of the user, and not about the node. */
+    /** Whether this {@linkplain #reason reason} is about the login or the rights of the user, and not about the node. */
     public static boolean isLockout(String problem) {
-        return Stream.of("NOPERM", "WRONGPASS", NO_PASSWORD).anyMatch(problem::startsWith);
+        return Stream.of("NOPERM", "WRONGPASS", NO_PASSWORD, HANDSHAKE_FAILS).anyMatch(problem::startsWith);
     }
 
     /** Whether the node is a server without a cluster. */
@@ -245,7 +258,7 @@ public record NodeReport(
      */
     public String state() {
         if (!reachable()) {
-            return !runs() ? "down" : refused || locksOut() ? "refuses" : "busy";
+            return !runs() ? "down" : answersLater() ? "busy" : "refuses";
         }
         return isServer() ? "ok" : cluster.text("cluster_state");
     }

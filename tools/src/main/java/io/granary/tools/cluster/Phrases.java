@@ -23,8 +23,9 @@ final class Phrases {
         return names.size() < 2 ? String.join("", names) : String.join(", ", names.subList(0, names.size() - 1)) + " and " + names.getLast();
     }
 
+    /** A node whose address is not known has its ID instead. */
     static String addresses(List<NodeReport> nodes) {
-        return listed(nodes.stream().map(node -> node.address().toString()).toList());
+        return listed(nodes.stream().map(node -> (node.address().port() == 0 ? "the node " : "") + node.address()).toList());
     }
 
     static String capitalized(String clause) {

@@ -43,12 +43,20 @@ public record Service(Level level, String text) {
             return new Service(Level.INTERRUPTED,
                     Phrases.capitalized(String.join(", and ", failures)) + task.map(first -> nextStep(members, first)).orElse(""));
         }
-        String served = members.isCluster() ? "All slots are served" : "Clients are served";
+        String served = served(members);
         List<NodeReport> down = members.down();
         return task.map(first -> new Service(Level.DEGRADED, served + (first.urgency() == Urgency.NODE_DOWN
                         ? "; " + Phrases.count(down.size(), "node is", "nodes are") + " down: " + new Advice(members).start(down)
                         : ", but " + first.withAdvice())))
                 .orElse(new Service(Level.COMPLETE, served));
+    }
+
+    /** A primary that refuses this tool may also refuse its clients. */
+    private static String served(Survey survey) {
+        if (survey.owners().stream().noneMatch(owner -> owner.refused() || owner.locksOut())) {
+            return survey.isCluster() ? "All slots are served" : "Clients are served";
+        }
+        return survey.isCluster() ? "Each slot has an owner that runs" : "The primary runs";
     }
 
     /** The findings that this line does not contain. An advice that this line or an earlier finding gives is not repeated. */

@@ -146,7 +146,13 @@ public record Survey(List<NodeReport> reports, Caller caller) {
 
     /** Whether nodes run, but none of them tells the state of the cluster to the user of this tool. */
     public boolean isLocked() {
-        return answering().isEmpty() && reports.stream().noneMatch(NodeReport::hasEntry) && reports.stream().anyMatch(NodeReport::locksOut);
+        return answering().isEmpty() && reports.stream().noneMatch(NodeReport::hasEntry)
+                && (reports.stream().anyMatch(NodeReport::locksOut) || isBusy());
+    }
+
+    /** Whether all nodes run, and will tell their state later. */
+    public boolean isBusy() {
+        return !reports.isEmpty() && reports.stream().allMatch(NodeReport::answersLater);
     }
 
     /** The {@linkplain #coveredSlots covered slots}, and those of primaries that run, but do not tell their state. */

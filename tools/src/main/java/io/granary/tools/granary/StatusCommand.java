@@ -115,6 +115,9 @@ final class StatusCommand implements Callable<Integer> {
         if (survey.answering().isEmpty() && survey.reports().stream().anyMatch(NodeReport::refused)) {
             return screen.doubtful("The nodes refuse this tool, so it does not know their state");
         }
+        if (survey.isBusy()) {
+            return screen.doubtful("No node tells this tool its state now; " + Seeds.OTHER_NODE);
+        }
         long keys = survey.reports().stream().filter(report -> report.reachable() && report.isPrimary())
                 .mapToLong(NodeReport::keys).sum();
         Service.Level level = survey.service().level();

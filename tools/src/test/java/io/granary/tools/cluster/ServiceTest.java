@@ -139,6 +139,18 @@ class ServiceTest {
         assertThat(findings(both)).extracting(Finding::code).containsExactly("script-busy");
     }
 
+    /** The operator has named a node that holds all commands, so the tool knows no other node. */
+    @Test
+    void aBusyNodeAloneSaysNothingAboutTheSlots() {
+        NodeProblem pause = NodeProblem.guess(ProblemCode.PAUSED, Effect.AT_RISK, SlotSet.EMPTY, "delays all commands").fact("all-commands", 1);
+        NodeProblem link = NodeProblem.guess(ProblemCode.REPLICA_LINK, Effect.AT_RISK, SlotSet.EMPTY, "has no link");
+        Survey survey = new Survey(List.of(new NodeReport(twoShards().reports().getLast().address(), NodeReport.PAUSED, false, null, List.of(),
+                InfoText.parse(""), InfoText.parse(""), -1, List.of(pause, link))));
+
+        assertThat(survey.service().text()).isEqualTo("a:7004 delays all commands. Wait for the end of the pause");
+        assertThat(findings(survey)).extracting(Finding::code).containsExactly("paused", "replica-link");
+    }
+
     // ---- Redis, Valkey and earlier releases ----
 
     @Test
@@ -279,7 +291,8 @@ class ServiceTest {
     void aPrimaryThatRefusesTheToolStillServesItsSlots() {
         Survey survey = refusing(twoPrimaries(), 1, "NOPERM User default has no permissions", Caller.PLAIN);
 
-        assertFirstLine(survey, "b:7002 refuses this tool: NOPERM User default has no permissions. Log in as another user (--user NAME --askpass)");
+        assertThat(survey.service()).isEqualTo(new Service(Level.DEGRADED, "Each slot has an owner that runs, but b:7002 refuses this tool: "
+                + "NOPERM User default has no permissions. Log in as another user (--user NAME --askpass)"));
         assertThat(survey.servedSlots()).isEqualTo(16_384);
         assertThat(Checkup.of(survey, 0)).extracting(Finding::kind).containsExactly(Kind.NODE_DOWN);
         assertThat(refusing(twoPrimaries(), 1, "WRONGPASS invalid", Caller.PLAIN).service().text())
