@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** A simulated machine with a disk and one node, which a test sets up by hand, as an operator does. For one thread. */
@@ -24,13 +25,14 @@ public final class SimulatedServer {
     private final int port = NodePorts.next();
     private final Host host = Simulation.newHost(Integer.toString(port));
     private final TrialDisk disk = new TrialDisk();
+    private final Path folder;
     private final List<String> words;
     /** Null while no process runs. */
     private Node node;
 
     /** @param folders gets a folder for this node */
     public SimulatedServer(Path folders, List<String> directives) throws IOException {
-        Path folder = Files.createDirectories(folders.resolve(Integer.toString(port)));
+        folder = Files.createDirectories(folders.resolve(Integer.toString(port)));
         words = new ArrayList<>(List.of("--bind", "127.0.0.1", "--port", Integer.toString(port), "--dir", folder.toString(),
                 "--io-threads", "1", "--logfile", "log"));
         words.addAll(directives);
@@ -85,6 +87,11 @@ public final class SimulatedServer {
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
+    }
+
+    /** Deletes all files. No process may run. */
+    public void eraseDisk() {
+        disk.erase(folder, Set.of());
     }
 
     public void fullDisk(boolean full) {

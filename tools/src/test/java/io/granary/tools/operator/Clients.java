@@ -39,7 +39,12 @@ final class Clients {
      *
      * @param standalone whether the standalone ports of all running nodes serve writes and reads
      */
-    record Experience(int unserved, int readOnly, boolean standalone) {}
+    record Experience(int unserved, int readOnly, boolean standalone) {
+
+        int unwritable() {
+            return unserved + readOnly;
+        }
+    }
 
     Clients(Site site) {
         this.site = site;

@@ -15,6 +15,8 @@ import java.util.random.RandomGenerator;
 record Fault(Kind kind, int node, boolean variant, int thenMs) {
 
     private static final int PAUSE_MS_MAX = 4000;
+    private static final int ALL_COMMANDS_PAUSED_MS = 30_000;
+    private static final int WRITES_PAUSED_MS = 86_400_000;
 
     enum Kind {
         /** The node runs again when the operator starts it. */
@@ -23,6 +25,7 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
         RESTART,
         PAUSE,
         LOST_MACHINE,
+        LOST_DISK,
         LOST_SHARD,
         /** All primaries but one, or the only one, are lost for good. */
         LOST_MAJORITY,
@@ -34,7 +37,11 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
         HALF_CHANGED_PASSWORD,
         FULL_MEMORY,
         /** A move of the standalone server's slot has been given up. */
-        OPEN_SLOT
+        OPEN_SLOT,
+        /** All nodes have forgotten the owner of some slots without keys. */
+        UNOWNED_SLOTS,
+        /** A client has paused all commands for a while, or the writes for good. */
+        CLIENT_PAUSE
     }
 
     static Fault random(RandomGenerator random) {
@@ -53,6 +60,7 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
             }
             case PAUSE -> site.pause(server);
             case LOST_MACHINE -> site.lose(server, variant);
+            case LOST_DISK -> site.loseDisk(server);
             case LOST_SHARD -> site.shards().get(node % site.shards().size()).forEach(each -> site.lose(each, variant));
             case LOST_MAJORITY -> site.shards().stream().limit(Math.max(1, site.shards().size() - 1))
                     .forEach(shard -> site.lose(shard.getFirst(), variant));
@@ -68,6 +76,9 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
             });
             case FULL_MEMORY -> tell(site, server, "CONFIG", "SET", "maxmemory", "1kb");
             case OPEN_SLOT -> openFirstSlot(site);
+            case UNOWNED_SLOTS -> all.forEach(each -> tell(site, each, "CLUSTER", "DELSLOTSRANGE", 100, 199));
+            case CLIENT_PAUSE ->
+                    tell(site, server, "CLIENT", "PAUSE", variant ? ALL_COMMANDS_PAUSED_MS : WRITES_PAUSED_MS, variant ? "ALL" : "WRITE");
         }
     }
 

@@ -1,6 +1,7 @@
 package io.granary.tools.operator;
 
 import io.granary.node.endurance.SimulatedServer;
+import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulation;
 import io.granary.slots.SlotSet;
 import io.granary.tools.granary.Run;
@@ -14,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.random.RandomGenerator;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -22,7 +24,7 @@ import java.util.regex.Pattern;
 final class Operator {
 
     private static final Pattern ADDRESS = Pattern.compile("127\\.0\\.0\\.1:\\d+");
-    private static final Pattern START = Pattern.compile("[Ss]tart (127[^;]*)");
+    private static final Pattern START = Pattern.compile("[Ss]tart ((?:127|the node )[^;]*)");
     /** A command ends with its clause. */
     private static final Pattern COMMAND = Pattern.compile("[Rr]un granary (.*?)(?=;|\\. |$)");
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
@@ -31,14 +33,17 @@ final class Operator {
     /** The CLI waits so long for a silent node, and all nodes work meanwhile. */
     private static final int QUESTION_SECONDS = 1;
     private static final int CHANGE_SECONDS = 4;
+    private static final int WAIT_MS = 5000;
 
     private final Site site;
+    private final RandomGenerator random;
     private final Set<String> typed = new HashSet<>();
     private String password = Site.OLD_PASSWORD;
     private SlotSet givenUp = SlotSet.EMPTY;
 
-    Operator(Site site) {
+    Operator(Site site, RandomGenerator random) {
         this.site = site;
+        this.random = random;
     }
 
     /** The slots for which a command has named a loss, and asked. */
@@ -46,12 +51,13 @@ final class Operator {
         return givenUp;
     }
 
-    /** Asks a node that answers. If there is none, or it refuses the password, the operator needs no advice to know what to do. */
+    /** Asks any member that answers. If there is none, or it refuses the password, the operator needs no advice to know what to do. */
     Run ask(String verb) {
         if (site.answering().isEmpty()) {
             site.servers().forEach(site::revive);
         }
-        String node = site.answering().getFirst().address();
+        List<SimulatedServer> members = site.answering();
+        String node = members.get(random.nextInt(members.size())).address();
         Run run = run(List.of(verb, node), password);
         if (run.out().contains("Log in with the present password")) {
             password = otherPassword();
@@ -82,6 +88,8 @@ final class Operator {
         if (!commands.isEmpty()) {
             // "if this does not help, run ..."
             type(typed.add(commands.getFirst()) ? commands.getFirst() : commands.getLast(), advice.contains("log in with its own"));
+        } else if (advice.contains("Wait ")) {
+            Pause.ms(WAIT_MS);
         }
     }
 

@@ -29,7 +29,7 @@ class OperatorTest {
     private static final int FAULTS_MAX = 3;
     /** A round starts some nodes, or types one command. The removal of each lost machine takes one more. */
     private static final int ROUNDS_MAX = 12;
-    /** The state may change between the requests of the clients and the questions of the CLI, but not so many times in a row. */
+    /** The state may change while the CLI asks, but not so many times in a row. */
     private static final int COMPARISONS = 3;
     private static final Pattern UNSERVED = Pattern.compile("[Nn]o client is served(?: for ([\\d,]+) slots?)?");
     private static final Pattern READ_ONLY = Pattern.compile("[Ww]rites are refused(?: for ([\\d,]+) slots?)?");
@@ -54,7 +54,7 @@ class OperatorTest {
                 fault.strike(site);
                 Pause.ms(fault.thenMs());
             }
-            Operator operator = new Operator(site);
+            Operator operator = new Operator(site, random);
             repair(site, clients, operator);
             clients.requireWrites(operator.givenUp());
             Stream.of(Kind.values()).forEach(kind -> Simulation.count(kind.name(), faults.stream().anyMatch(fault -> fault.kind() == kind)));
@@ -76,18 +76,35 @@ class OperatorTest {
         }
     }
 
+    /** The first line must agree with what clients get just before it or just after it, unless the state has changed in between. */
     private static Run truthfulStatus(Site site, Clients clients, Operator operator) {
+        Pause.ms(2L * site.nodeTimeoutMs());
+        Experience before = clients.work(true);
         for (int comparison = 1; ; comparison++) {
-            Pause.ms(2L * site.nodeTimeoutMs());
-            Experience experience = clients.work(true);
             Run status = operator.ask("status");
-            String line = status.out().lines().findFirst().orElseThrow();
-            // the tool cannot know the state of a node that refuses it
-            if (line.contains("this tool") || experience.equals(claim(line))) {
+            if (agrees(status.out(), before)) {
                 return status;
             }
-            assertThat(comparison).as("clients get %s, but the first line says: %s", experience, line).isLessThan(COMPARISONS);
+            Experience after = clients.work(true);
+            if (agrees(status.out(), after)) {
+                return status;
+            }
+            assertThat(!after.equals(before) && comparison < COMPARISONS)
+                    .as("clients get %s, but the first line says: %s", after, status.out().lines().findFirst().orElseThrow()).isTrue();
+            before = after;
         }
+    }
+
+    private static boolean agrees(String status, Experience experience) {
+        Experience claim = claim(status);
+        if (status.contains("this tool")) {
+            // The tool cannot know the state of a node that refuses it. It may leave failures out, but must not deny or invent one.
+            return status.startsWith("All slots are served") ? experience.unwritable() == 0
+                    : claim.unserved() <= experience.unserved() && claim.unwritable() <= experience.unwritable();
+        }
+        // a node that holds all commands does not tell that it has a standalone port
+        return claim.equals(experience)
+                || status.contains("delays all commands") && new Experience(claim.unserved(), claim.readOnly(), false).equals(experience);
     }
 
     private static Experience claim(String line) {

@@ -8,12 +8,15 @@ enum Setting {
     APPEND_ONLY("--appendonly yes"),
     SYNCED("--appendonly yes --appendfsync always"),
     MAJORITY("--cluster-write-quorum majority"),
-    ZONES("--cluster-write-quorum zones"),
-    LINEARIZABLE("--cluster-write-quorum majority --cluster-linearizable-reads yes"),
     MAJORITY_ON_DISK("--cluster-write-quorum majority --appendonly yes --appendfsync always"),
+    /** Unlike the switch, these directives exclude no replica. */
+    LINEARIZABLE("--cluster-write-quorum majority --cluster-linearizable-reads yes"),
     LINEARIZABLE_ON_DISK("--cluster-write-quorum majority --cluster-linearizable-reads yes --appendonly yes --appendfsync always"),
-    EXCLUDING("--cluster-write-quorum majority --cluster-replica-exclusion yes --appendonly yes --appendfsync always"),
-    NEVER_ALONE("--cluster-write-quorum majority --appendonly yes --appendfsync always --min-replicas-to-write 1");
+    PROMISE("--cluster-promise on"),
+    PROMISE_ON_DISK("--cluster-promise on --appendonly yes --appendfsync always"),
+    NEVER_ALONE("--cluster-promise on --appendonly yes --appendfsync always --min-replicas-to-write 1"),
+    ZONES("--cluster-promise zones"),
+    ZONES_ON_DISK("--cluster-promise zones --appendonly yes --appendfsync always");
 
     private final String directives;
 
@@ -27,10 +30,15 @@ enum Setting {
 
     /** Whether a write survives the faults that follow it. */
     boolean keepsAllWrites() {
-        return directives.contains("quorum") && directives.contains("always");
+        return (directives.contains("quorum") || hasSwitch()) && directives.contains("always");
     }
 
-    boolean needsReplicas() {
-        return this == ZONES || this == NEVER_ALONE;
+    /** The switch needs a replica in each shard. */
+    boolean hasSwitch() {
+        return directives.contains("promise");
+    }
+
+    boolean hasZones() {
+        return directives.contains("zones");
     }
 }

@@ -42,6 +42,7 @@ final class Site implements AutoCloseable {
     /** The nodes of each shard at the beginning, the primary first. */
     private final List<List<SimulatedServer>> shards = new ArrayList<>();
     private final Map<SimulatedServer, Integer> standalonePorts = new LinkedHashMap<>();
+    /** The machines whose nodes never return. An empty node may run there. */
     private final Set<SimulatedServer> lost = new LinkedHashSet<>();
     private final Set<SimulatedServer> paused = new LinkedHashSet<>();
 
@@ -50,10 +51,11 @@ final class Site implements AutoCloseable {
         this.setting = setting;
         nodeTimeoutMs = random.nextInt(1, 3) * 1000;
         int count = Math.min(3, random.nextInt(1, 7));
-        int replicas = Math.max(setting.needsReplicas() ? 1 : 0, List.of(0, 1, 1, 1, 1, 2).get(random.nextInt(6)));
+        int replicas = Math.max(setting.hasSwitch() ? 1 : 0, List.of(0, 1, 1, 1, 1, 2).get(random.nextInt(6)));
         directives.addAll(List.of("--cluster-enabled", "yes", "--cluster-node-timeout", Integer.toString(nodeTimeoutMs),
                 "--repl-diskless-sync-delay", "0", "--requirepass", OLD_PASSWORD, "--masterauth", OLD_PASSWORD,
-                "--cluster-require-full-coverage", random.nextBoolean() ? "yes" : "no"));
+                "--cluster-require-full-coverage", random.nextBoolean() ? "yes" : "no",
+                "--cluster-allow-reads-when-down", random.nextInt(4) == 0 ? "yes" : "no"));
         directives.addAll(setting.directives());
         Simulation.note(count + " shards with " + replicas + " replicas each: " + String.join(" ", directives));
         for (int shard = 0; shard < count; shard++) {
@@ -69,7 +71,7 @@ final class Site implements AutoCloseable {
         int standalonePort = NodePorts.next();
         List<String> own = new ArrayList<>(directives);
         own.addAll(List.of("--standalone-port", Integer.toString(standalonePort), "--requirepass", password, "--masterauth", password));
-        if (setting == Setting.ZONES) {
+        if (setting.hasZones()) {
             own.addAll(List.of("--availability-zone", zone));
         }
         SimulatedServer server = new SimulatedServer(folders, own);
@@ -128,8 +130,9 @@ final class Site implements AutoCloseable {
         return List.copyOf(standalonePorts.keySet());
     }
 
+    /** The nodes that applications and the operator can use. */
     List<SimulatedServer> answering() {
-        return servers().stream().filter(server -> server.isRunning() && !paused.contains(server)).toList();
+        return servers().stream().filter(server -> server.isRunning() && !paused.contains(server) && !isLost(server)).toList();
     }
 
     Optional<SimulatedServer> at(String address) {
@@ -149,9 +152,18 @@ final class Site implements AutoCloseable {
 
     /** One machine always remains, because there would be no cluster to repair. */
     void lose(SimulatedServer server, boolean withoutPower) {
-        if (lost.size() + 1 < servers().size()) {
+        if (isLost(server) || lost.size() + 1 < servers().size()) {
             kill(server, withoutPower);
             lost.add(server);
+        }
+    }
+
+    /** The machine starts with an empty disk, so a new node has the address of a member. */
+    void loseDisk(SimulatedServer server) {
+        lose(server, false);
+        if (isLost(server)) {
+            server.eraseDisk();
+            server.start();
         }
     }
 
