@@ -82,6 +82,19 @@ class ClusterProblemsTest {
     }
 
     @Simulated
+    void aFailedSaveOrRewriteIsAProblemUntilItSucceeds() {
+        for (ProblemCode code : List.of(ProblemCode.SAVE_FAILED, ProblemCode.REWRITE_FAILED)) {
+            String command = code == ProblemCode.SAVE_FAILED ? "BGSAVE" : "BGREWRITEAOF";
+            replica.disk().full(true);
+            replica.ask(command);
+            awaitProblem(replica, code, AT_RISK);
+            replica.disk().full(false);
+            assertThat(replica.ask(command)).startsWith("Background");
+            awaitNoProblem();
+        }
+    }
+
+    @Simulated
     void aDiskThatHangsDelaysWritesButNotTheList() {
         assertThat(primary.accepts("CONFIG", "SET", "appendfsync", "everysec")).isTrue();
         primary.disk().syncMs(10_000);

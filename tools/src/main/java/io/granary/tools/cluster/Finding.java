@@ -133,6 +133,11 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
         return new Finding(kind, text, advice, nodes, slots, urgency, source);
     }
 
+    /** The same with another description. */
+    Finding saying(String other) {
+        return new Finding(kind, other, next, nodes, slots, urgency, source);
+    }
+
     /** The same with another urgency. */
     Finding with(Urgency other) {
         return new Finding(kind, text, next, nodes, slots, other, source);

@@ -20,6 +20,9 @@ public record Service(Level level, String text) {
     /** A cluster may have these for good, by intention. */
     private static final Set<Kind> NO_TASKS = Set.of(Kind.REPLICA_NONE, Kind.SAME_HOST, Kind.SAME_ZONE, Kind.PROMISE_SHORT, Kind.BUILDS_DIFFER);
 
+    /** More findings or nodes that are alike are only counted. */
+    private static final int ALIKE_MAX = 2;
+
     /** How much of a cluster works. */
     public enum Level {
         /** All nodes answer, and all slots are served. */
@@ -75,6 +78,25 @@ public record Service(Level level, String text) {
         return others;
     }
 
+    /**
+     * As {@link #besides}, for a short report. One cause, such as a wrong password, gives each pair of nodes a problem. So the first of many
+     * findings with one code stands for the others.
+     */
+    public List<Finding> briefly(List<Finding> findings) {
+        List<Finding> others = besides(findings);
+        List<Finding> brief = new ArrayList<>();
+        for (Finding finding : others) {
+            List<Finding> alike = others.stream()
+                    .filter(other -> other.source() != null && other.code().equals(finding.code()) && other.kind() == finding.kind()).toList();
+            if (alike.size() <= ALIKE_MAX) {
+                brief.add(finding);
+            } else if (finding.equals(alike.getFirst())) {
+                brief.add(finding.saying(finding.text() + " (check lists " + (alike.size() - 1) + " more of this kind)"));
+            }
+        }
+        return brief;
+    }
+
     /** A clause for each way in which clients suffer. */
     private static List<String> failures(Survey survey, Availability availability) {
         SlotSet standalone = survey.answering().stream().map(availability::standaloneSlots).reduce(SlotSet.EMPTY, SlotSet::plus);
@@ -88,7 +110,8 @@ public record Service(Level level, String text) {
         List<NodeReport> closed = survey.answering().stream()
                 .filter(node -> node.problems().stream().anyMatch(problem -> availability.closesPort(node, problem))).toList();
         if (!closed.isEmpty()) {
-            failures.add("the standalone port of " + Phrases.addresses(closed) + " serves no client");
+            failures.add("the standalone port of " + (closed.size() > ALIKE_MAX ? closed.size() + " nodes" : Phrases.addresses(closed))
+                    + " serves no client");
         }
         return failures;
     }

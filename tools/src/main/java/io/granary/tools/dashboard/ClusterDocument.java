@@ -62,7 +62,7 @@ record ClusterDocument(
                 .map(node -> node.report(picture.topology(), left.getOrDefault(node.id(), List.of()))).toList(), caller);
         List<Finding> findings = Checkup.all(survey, 0);
         Service service = Service.of(survey, findings);
-        List<Finding> others = service.besides(findings).stream().filter(finding -> !IN_THE_PICTURE.contains(finding.kind())).toList();
+        List<Finding> others = service.briefly(findings).stream().filter(finding -> !IN_THE_PICTURE.contains(finding.kind())).toList();
         List<String> warnings = others.stream().filter(finding -> !finding.isProblem()).map(Finding::withAdvice).limit(PROBLEMS_SHOWN).toList();
         return new ClusterDocument(picture.atMs(), survey.isCluster(), findings.stream().noneMatch(Finding::isProblem), service.text(),
                 service.level().name().toLowerCase(Locale.ROOT), problems(others), warnings, picture.topology().slotsCovered(),

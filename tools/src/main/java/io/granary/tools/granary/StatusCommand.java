@@ -80,7 +80,7 @@ final class StatusCommand implements Callable<Integer> {
 
     /** What the first line does not say. The table shows the nodes that are down. */
     private static List<Finding> otherTasks(Survey survey) {
-        return survey.service().besides(Checkup.all(survey, 0)).stream().filter(finding -> !ONLY_IN_CHECK.contains(finding.kind()))
+        return survey.service().briefly(Checkup.all(survey, 0)).stream().filter(finding -> !ONLY_IN_CHECK.contains(finding.kind()))
                 .filter(finding -> finding.kind() != Kind.NODE_DOWN || finding.urgency() == Urgency.LOCKED_OUT || finding.source() != null).toList();
     }
 
@@ -112,7 +112,7 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private static String summary(Survey survey, Screen screen) {
-        if (survey.answering().isEmpty() && survey.reports().stream().anyMatch(NodeReport::refused)) {
+        if (survey.answering().isEmpty() && survey.reports().stream().anyMatch(node -> node.refused() || node.locksOut())) {
             return screen.doubtful("The nodes refuse this tool, so it does not know their state");
         }
         if (survey.isBusy()) {

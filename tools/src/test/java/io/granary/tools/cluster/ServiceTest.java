@@ -103,6 +103,17 @@ class ServiceTest {
     }
 
     @Test
+    void theFirstOfManyProblemsWithOneCodeStandsForTheOthers() {
+        Survey survey = twoShards();
+        for (int node = 0; node < 4; node++) {
+            survey = reporting(survey, node, NodeProblem.guess(ProblemCode.NODE_LOGIN, Effect.AT_RISK, SlotSet.EMPTY, "cannot log in to " + node));
+        }
+        assertThat(survey.service().besides(findings(survey))).hasSize(3);
+        assertThat(survey.service().briefly(findings(survey))).extracting(Finding::withAdvice)
+                .containsExactly("b:7002 cannot log in to 1 (check lists 2 more of this kind)");
+    }
+
+    @Test
     void aMissingReplicaIsStartedOrRemoved() {
         assertRefusal(without(reporting(twoShards(), 0, noQuorum()), 2),
                 " for 8,192 slots: a:7001 waits for b:7003. Start b:7003; if it is lost for good, run granary del-node a:7001 b:7003");

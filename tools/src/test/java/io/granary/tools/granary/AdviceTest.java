@@ -7,13 +7,16 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.tls.TestCertificates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** An operator does what the first line of {@code status} says, and the problem is gone. */
 @Timeout(300)
@@ -72,6 +75,18 @@ class AdviceTest extends EmbeddedStories {
         Run.expecting(0, "call", cluster.node(0).address(), "CONFIG", "SET", "maxmemory", "2mb");
         Run.following(advice("memory is full"));
         Run.expecting(0, "check", cluster.node(0).address());
+    }
+
+    @Test
+    @Tag("system")
+    void aNodeWhoseCertificateIsNotTrustedIsNotDown(@TempDir Path folder) {
+        TestCertificates certificates = TestCertificates.in(folder);
+        cluster = EmbeddedCluster.start(1, Stream.concat(certificates.directives().stream(), Stream.of("--tls-cluster", "yes")).toArray(String[]::new));
+        String node = cluster.node(0).address();
+
+        assertThat(Run.of("status", node, "--tls").out()).startsWith(node + " refuses this tool: the TLS handshake fails").contains("--cacert")
+                .doesNotContain("down");
+        Run.expecting(0, Stream.concat(Stream.of("status", node), certificates.cliArguments().stream()).toArray(String[]::new));
     }
 
     @Simulated

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.NodePorts;
 import io.granary.node.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -118,6 +119,34 @@ class CheckVerbTest extends EmbeddedStories {
         assertThat(Run.texts(facts.get("nodes"), "state")).containsExactlyInAnyOrder("ok", "ok", "busy");
         assertThat(Run.expecting(3, "fix", any, "--fix-with-unreachable-primaries", "--yes").err()).contains("CLIENT PAUSE");
         assertThat(cluster.node(0).view().owner(16_383).id()).isEqualTo(cluster.node(2).id());
+    }
+
+    /** As Redis and earlier releases do during a pause, the node refuses the first question at once, and delays the next. */
+    @Simulated
+    void aNodeThatAnswersOnlyWithAnErrorIsNotDown() throws IOException {
+        tell(2, "ACL", "SETUSER", "default", "-problems");
+        tell(2, "CLIENT", "PAUSE", 60_000, "ALL");
+
+        assertThat(Run.texts(Run.expecting(3, "check", any, "--json").json().get("nodes"), "state")).containsExactlyInAnyOrder("ok", "ok", "busy");
+    }
+
+    @Simulated
+    void aPausedNodeDoesNotMakeItsClusterLookDown() throws IOException {
+        String paused = cluster.node(2).address();
+        tell(2, "CLIENT", "PAUSE", 60_000, "ALL");
+
+        assertThat(Run.expecting(1, "status", paused).out()).startsWith(paused + " delays all commands").contains("name another node")
+                .doesNotContain("down", "UNPAUSE");
+    }
+
+    /** The other nodes pass their clients on to the owner. */
+    @Simulated
+    void aStandaloneServerHasAnOwnerThatLacksItsPort() throws IOException {
+        int port = NodePorts.next();
+        tell(1, "CONFIG", "SET", "standalone-port", port);
+
+        assertThat(Run.expecting(0, "status", any).out())
+                .contains("The standalone server on port " + port + " is at " + cluster.node(0).address() + ", with 0 keys");
     }
 
     @Simulated

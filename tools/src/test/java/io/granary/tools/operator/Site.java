@@ -57,6 +57,10 @@ final class Site implements AutoCloseable {
                 "--cluster-require-full-coverage", random.nextBoolean() ? "yes" : "no",
                 "--cluster-allow-reads-when-down", random.nextInt(4) == 0 ? "yes" : "no"));
         directives.addAll(setting.directives());
+        if (random.nextBoolean()) {
+            // as granary up and the container image do
+            directives.addAll(List.of("--cluster-shared", "users functions settings"));
+        }
         Simulation.note(count + " shards with " + replicas + " replicas each: " + String.join(" ", directives));
         for (int shard = 0; shard < count; shard++) {
             shards.add(new ArrayList<>());

@@ -15,6 +15,9 @@ import * as topology from './topology.js';
 
 const SILENCE_MS = 6000;
 const HEALTH = {complete: 'ok', degraded: 'attention', interrupted: 'clients get errors'};
+const VERDICT = /^.*?(?:[;:.](?= )|,(?= but )|$)/s;
+/** A command ends with its clause. */
+const COMMAND = /(?<=(?:[Rr]un|with) )(\S*granary .*?)(?=; |\. |$)/;
 
 let latest = null;
 let connection = '';
@@ -48,9 +51,18 @@ function report() {
   find('notices').dataset.level = first.length || problems.length ? level : 'degraded';
   const shown = [...find('notices').children].map(notice => notice.textContent);
   if (shown.join('\n') !== notices.join('\n')) {
-    find('notices').replaceChildren(...notices.map((notice, i) => make('p', {class: i < first.length ? 'first' : null}, notice)));
+    find('notices').replaceChildren(...notices.map((notice, i) => i < first.length ? firstLine(notice) : make('p', {}, ...marked(notice))));
   }
 }
+
+/** What clients get is the headline. The cause and the advice follow it. */
+function firstLine(text) {
+  const verdict = text.match(VERDICT)[0];
+  return make('p', {class: 'first'}, make('strong', {}, verdict), ...marked(text.slice(verdict.length)));
+}
+
+/** The parts of a text, with its commands as code. */
+const marked = text => text.split(COMMAND).map((part, i) => i % 2 ? make('code', {}, part) : part);
 
 on('connection', problem => {
   connection = problem;
