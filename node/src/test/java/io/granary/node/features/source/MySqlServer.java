@@ -55,7 +55,7 @@ final class MySqlServer extends DatabaseServer {
             MySqlServer server = new MySqlServer(program, scheme);
             Runtime.getRuntime().addShutdownHook(new Thread(server::remove));
             List<String> words = new ArrayList<>(initialization);
-            words.addAll(List.of("--datadir=" + server.folder + "/data", "--user=" + System.getProperty("user.name")));
+            words.addAll(server.files());
             run(words);
             server.start();
             return server;
@@ -64,15 +64,21 @@ final class MySqlServer extends DatabaseServer {
         }
     }
 
+    /** A server that starts deletes the temporary tables in its tmpdir, also those of other servers. So each has its own. */
+    private List<String> files() {
+        return List.of("--datadir=" + folder + "/data", "--tmpdir=" + folder, "--user=" + System.getProperty("user.name"));
+    }
+
     @Override
     void start() {
+        List<String> words = new ArrayList<>(List.of(program, "--no-defaults"));
+        words.addAll(files());
+        words.addAll(List.of(
+                "--port=" + port(), "--bind-address=127.0.0.1", "--socket=" + folder + "/socket", "--pid-file=" + folder + "/pid",
+                "--secure-file-priv=", "--skip-name-resolve", "--init-file=" + folder + "/init.sql", "--innodb-buffer-pool-size=32M",
+                "--innodb-flush-log-at-trx-commit=0", "--max-allowed-packet=" + PACKET_BYTES, "--skip-log-bin", "--loose-mysqlx=OFF"));
         try {
-            process = new ProcessBuilder(
-                    program, "--no-defaults", "--datadir=" + folder + "/data", "--user=" + System.getProperty("user.name"),
-                    "--port=" + port(), "--bind-address=127.0.0.1", "--socket=" + folder + "/socket", "--pid-file=" + folder + "/pid",
-                    "--secure-file-priv=", "--skip-name-resolve", "--init-file=" + folder + "/init.sql", "--innodb-buffer-pool-size=32M",
-                    "--innodb-flush-log-at-trx-commit=0", "--max-allowed-packet=" + PACKET_BYTES, "--skip-log-bin", "--loose-mysqlx=OFF")
-                    .redirectErrorStream(true).redirectOutput(folder.resolve("log").toFile()).start();
+            process = new ProcessBuilder(words).redirectErrorStream(true).redirectOutput(folder.resolve("log").toFile()).start();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
