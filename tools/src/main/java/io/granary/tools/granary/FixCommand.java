@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.node.problem.ProblemCode;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.Checkup;
@@ -140,6 +141,9 @@ final class FixCommand implements Callable<Integer> {
         List<Address> seeds = survey.answering().stream().map(NodeReport::address).toList();
         deadline.await(() -> Checkup.of(Survey.spreadingFrom(seeds, options.access()), 0).stream()
                 .noneMatch(finding -> finding.isProblem() && finding.kind() != Finding.Kind.NODE_DOWN));
+        // a majority that has just come back renews the write leases a moment later
+        Deadline.inMs(PATIENCE_MS).await(() -> Survey.spreadingFrom(seeds, options.access()).answering().stream()
+                .flatMap(report -> report.problems().stream()).noneMatch(problem -> problem.is(ProblemCode.NO_LEASE)));
         return Survey.spreadingFrom(seeds, options.access());
     }
 
