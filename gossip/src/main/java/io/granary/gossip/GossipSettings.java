@@ -12,6 +12,7 @@ package io.granary.gossip;
  * @param hostname cluster-announce-hostname, {@code humanName} cluster-announce-human-nodename, {@code zone} availability-zone;
  *     empty when none
  * @param replicas the settings about replicas
+ * @param promised whether {@code cluster-promise} is on, which each new member must be able to take over
  */
 public record GossipSettings(
         long nodeTimeoutMs,
@@ -26,17 +27,18 @@ public record GossipSettings(
         String humanName,
         String zone,
         ReplicaSettings replicas,
-        ClientPorts clientPorts) {
+        ClientPorts clientPorts,
+        boolean promised) {
 
     /** Elections may last for this time even if the node timeout is short, as in Redis. */
     private static final long ELECTION_LEAST_MS = 2000;
 
-    /** The settings of a node whose clients use the same ports as other nodes. */
+    /** The settings of a node whose clients use the same ports as other nodes, in a cluster without the promise. */
     public GossipSettings(
             long nodeTimeoutMs, boolean requireFullCoverage, int port, int tlsPort, int busPort, boolean tlsCluster, boolean tlsReplication,
             String announceIp, String hostname, String humanName, String zone, ReplicaSettings replicas) {
         this(nodeTimeoutMs, requireFullCoverage, port, tlsPort, busPort, tlsCluster, tlsReplication, announceIp, hostname, humanName, zone,
-                replicas, ClientPorts.NONE);
+                replicas, ClientPorts.NONE, false);
     }
 
     /** Redis's defaults for a node on a port. */
@@ -63,7 +65,8 @@ public record GossipSettings(
                 humanName,
                 zone,
                 replicas,
-                clientPorts);
+                clientPorts,
+                promised);
     }
 
     public GossipSettings withZone(String newZone) {
@@ -80,7 +83,8 @@ public record GossipSettings(
                 humanName,
                 newZone,
                 replicas,
-                clientPorts);
+                clientPorts,
+                promised);
     }
 
     public GossipSettings withReplicas(ReplicaSettings newReplicas) {
@@ -97,6 +101,7 @@ public record GossipSettings(
                 humanName,
                 zone,
                 newReplicas,
-                clientPorts);
+                clientPorts,
+                promised);
     }
 }

@@ -159,7 +159,10 @@ final class Reception {
         if (meet && !heartbeat.header().sender().equals(state.myself.id)) {
             membership.metBy(heartbeat.header(), link);
         }
-        messages.introduce(link, heartbeat.header());
+        // with an answer, a refused node would regard itself as a member
+        if (membership.admits(heartbeat.header())) {
+            messages.introduce(link, heartbeat.header());
+        }
     }
 
     /** Another node than the expected one answers: a handshake is complete, or another node now has this address. */

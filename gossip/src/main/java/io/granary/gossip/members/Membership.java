@@ -20,6 +20,9 @@ import java.util.Set;
  * <p>The two nodes of a CLUSTER MEET complete their handshakes one after the other. If the second one fails because a machine stalls,
  * only one node knows the other, and the cluster would ignore that node for ever. So a node repeats its MEET until the other node has
  * answered it as a member. After that it never does so again: a node that was removed with CLUSTER FORGET stays away.
+ *
+ * <p>A cluster with {@code cluster-promise} admits no node of Redis, Valkey or release 0.2. Such a node would acknowledge writes without a
+ * quorum as soon as it had slots.
  */
 public final class Membership {
 
@@ -57,8 +60,23 @@ public final class Membership {
      */
     public void metBy(BusHeader header, Link link) {
         String ip = header.ip().isEmpty() ? link.peerIp : header.ip();
+        if (!admits(header)) {
+            logRefusal(ip, header);
+            return;
+        }
         handshake(ip, clientPort(header.port(), header.secondPort()), tlsPort(header.port(), header.secondPort()),
                 header.busPort(), false);
+    }
+
+    /** Whether a stranger may become a member. A node that knows no owner of slots is the newcomer itself, and may join any cluster. */
+    public boolean admits(BusHeader stranger) {
+        // the flag came in the same release as the promise
+        return !state.settings.promised() || state.size() == 0 || stranger.has(BusHeader.TELLS_ALL_OWNERS);
+    }
+
+    private void logRefusal(String ip, BusHeader stranger) {
+        state.warning("The node " + ip + ":" + stranger.port() + " cannot join, because it cannot keep the promise of this cluster "
+                + "(cluster-promise). Start it with Granary 0.3, or run 'granary promise off'");
     }
 
     private void handshake(String ip, int port, int tlsPort, int busPort, boolean meet) {
@@ -125,7 +143,7 @@ public final class Membership {
 
     /**
      * A node in the handshake state has answered with its own ID. Returns whether it joins the table under that ID, which is
-     * false if the table already contains it.
+     * false if the table already contains it, or if the node is not admitted.
      */
     public boolean shakeHands(Link link, BusHeader header) {
         Node node = link.peer();
@@ -134,6 +152,11 @@ public final class Membership {
             if (known != state.myself) {
                 updateAddress(known, link, header);
             }
+            remove(node);
+            return false;
+        }
+        if (!admits(header)) {
+            logRefusal(node.ip, header);
             remove(node);
             return false;
         }

@@ -7,6 +7,7 @@ import io.granary.node.config.BindAddresses;
 import io.granary.node.config.BindAddresses.BindAddress;
 import io.granary.node.config.ChangeListener;
 import io.granary.node.config.Configuration;
+import io.granary.node.config.Promise;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -57,7 +58,8 @@ final class ClusterSettings {
                 text("cluster-announce-human-nodename"),
                 text("availability-zone"),
                 replicas(),
-                new ClientPorts((int) number("cluster-announce-client-port"), (int) number("cluster-announce-client-tls-port")));
+                new ClientPorts((int) number("cluster-announce-client-port"), (int) number("cluster-announce-client-tls-port")),
+                configuration.promise() != Promise.OFF);
     }
 
     private ReplicaSettings replicas() {
@@ -77,6 +79,7 @@ final class ClusterSettings {
         FLAGS.forEach(name -> configuration.flag(name).onChange(listener));
         TEXTS.forEach(name -> configuration.text(name).onChange(listener));
         configuration.choice("cluster-write-quorum").onChange(listener);
+        configuration.choice(Promise.DIRECTIVE).onChange(listener);
     }
 
     /** The port of the bus. It is above 65535 if the port for clients is too high for the default offset between the two. */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * The three settings that {@code cluster-promise} raises. The promise is a lower bound: a node keeps a stronger value of its own, and gets
  * its own values back when the promise ends. CONFIG REWRITE does not write a raised value. The monitor of the configuration guards this.
  */
-final class PromisedSettings {
+public final class PromisedSettings {
 
     private static final String QUORUM = "cluster-write-quorum";
     private static final String READS = "cluster-linearizable-reads";
@@ -55,7 +55,14 @@ final class PromisedSettings {
         for (ChangeListener listener : listeners) {
             listener.changed();
         }
-        configuration.existing(Promise.DIRECTIVE).assign(promise.word());
+        // last, because tools take this value as the proof that the others are in force
+        Setting position = configuration.existing(Promise.DIRECTIVE);
+        if (!promise.word().equals(position.raw())) {
+            position.assign(promise.word());
+            for (ChangeListener listener : position.listeners()) {
+                listener.changed();
+            }
+        }
     }
 
     /** The value that the node would have without the promise. */
@@ -82,7 +89,8 @@ final class PromisedSettings {
                 .orElse(null);
     }
 
-    private static boolean isWeaker(String value, String other) {
+    /** Compares two values of one of these settings. */
+    public static boolean isWeaker(String value, String other) {
         return STRENGTHS.indexOf(value) < STRENGTHS.indexOf(other);
     }
 }

@@ -38,6 +38,7 @@ class UpgradeVerbTest extends ClusterStories {
     /** The last release is built from an archive of its sources, which names no commit. */
     private static final String FORMER_BUILD = "granary 0.2.0 (commit unknown)";
     private static final String PRESENT_BUILD = "granary " + Version.GRANARY + " (commit " + Build.COMMIT + ")";
+    private static final Duration LONG = Duration.ofMinutes(2);
     private static final Pattern CONTINUATION = Pattern.compile("--since (\\S+)");
 
     private Program former;
@@ -151,17 +152,20 @@ class UpgradeVerbTest extends ClusterStories {
         TrialNode old = new TrialNode(former, port, folder.resolve("old"), List.of("--cluster-enabled", "yes", "--save", ""));
         old.start();
         try {
-            await().atMost(Duration.ofMinutes(2)).until(old::answers);
+            await().atMost(LONG).until(old::answers);
             assertThat(Run.expecting(1, "add-node", old.address().toString(), any, "--replica").err())
                     .contains("runs granary 0.2.0, which cannot keep the promise");
 
-            TrialNode primary = cluster.primaries().getFirst();
-            old.ask("CLUSTER", "MEET", primary.address().host(), primary.address().port());
-            await().atMost(Duration.ofMinutes(2)).ignoreExceptions()
-                    .until(() -> old.ask("CLUSTER", "REPLICATE", primary.ask("CLUSTER", "MYID")).equals("OK"));
-            await().atMost(Duration.ofMinutes(2)).untilAsserted(() -> assertThat(old.log()).content().contains("that the replica cannot keep"));
-            assertThat(Run.expecting(3, "promise", old.address().toString()).out()).contains("falls short: " + old.address());
-            Run.expecting(0, "del-node", any, old.address().toString());
+            TrialNode met = cluster.nodes().getFirst();
+            TrialNode meeting = cluster.nodes().getLast();
+            old.ask("CLUSTER", "MEET", met.address().host(), met.address().port());
+            meeting.ask("CLUSTER", "MEET", old.address().host(), old.address().port());
+            for (TrialNode member : List.of(met, meeting)) {
+                await().atMost(LONG).untilAsserted(() -> assertThat(member.log()).content()
+                        .contains(old.address() + " cannot join, because it cannot keep the promise"));
+                assertThat(member.ask("CLUSTER", "NODES")).doesNotContain(old.ask("CLUSTER", "MYID"));
+                assertThat(old.ask("CLUSTER", "NODES")).doesNotContain(member.ask("CLUSTER", "MYID"));
+            }
         } finally {
             old.kill();
         }
@@ -169,6 +173,21 @@ class UpgradeVerbTest extends ClusterStories {
 
     @Test
     @Order(6)
+    void aReplicaThatGoesBackToTheLastReleaseIsNamedAndGetsNoFirstCopy() throws IOException {
+        TrialNode replica = cluster.replicaOf(cluster.primaries().getFirst());
+        replica.kill();
+        replica.forget();
+        replica.startAs(former);
+
+        await().atMost(LONG).untilAsserted(() -> assertThat(replica.log()).content().contains("that the replica cannot keep"));
+        assertThat(Run.expecting(3, "promise", any).out()).contains("falls short: " + replica.address());
+        replica.kill();
+        replica.startAs(present);
+        cluster.awaitSettled();
+    }
+
+    @Test
+    @Order(7)
     void itNamesWhatARestartWouldLose() throws IOException {
         TrialNode node = cluster.nodes().getLast();
         node.ask("CONFIG", "SET", "maxmemory", "100mb");
