@@ -2,6 +2,7 @@ package io.granary.node.shared;
 
 import io.granary.node.config.BadValueException;
 import io.granary.node.config.Configuration;
+import io.granary.node.config.PromisedSettings;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.Login;
@@ -47,7 +48,8 @@ public final class SharedSettings {
         apply();
         Login before = Login.of(configuration);
         List<String> names = names(namesAndValues);
-        List<String> guarantees = GUARANTEES.stream().filter(name -> !value(name).equals("no")).toList();
+        Map<String, String> guarantees = new TreeMap<>();
+        GUARANTEES.stream().filter(names::contains).forEach(name -> guarantees.put(name, value(name)));
         if (names.contains(REQUIRED)) {
             synchronized (users) {
                 configuration.set(namesAndValues, local);
@@ -56,8 +58,11 @@ public final class SharedSettings {
         } else {
             configuration.set(namesAndValues, local);
         }
-        guarantees.stream().filter(name -> names.contains(name) && value(name).equals("no"))
-                .forEach(name -> log.warning("A client has turned " + name + " off: the cluster promises less now"));
+        guarantees.forEach((name, former) -> {
+            if (PromisedSettings.isWeaker(value(name), former)) {
+                log.warning("A client has changed " + name + " from " + former + " to " + value(name) + ": the cluster promises less now");
+            }
+        });
         Map<String, Change> changes = new TreeMap<>();
         for (String name : names) {
             if (SharedDirectives.OF_CLUSTER.contains(name)) {

@@ -4,10 +4,12 @@ import io.granary.node.config.Promise;
 import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.NodePromise.Quorum;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -104,6 +106,37 @@ public final class ClusterPromise {
             }
         }
         return Optional.empty();
+    }
+
+    /**
+     * Requires that primaries can take slots over without breaking the promise of the switch.
+     *
+     * @param warning is told of each one that has no replica
+     */
+    public void requireFitForSlots(Collection<String> ids, Consumer<String> warning) throws ClusterUnhealthy {
+        for (NodeReport target : survey.primaries()) {
+            if (wanted.position().isLinearizable() && ids.contains(target.id())) {
+                List<NodeReport> replicas = survey.replicasOf(target);
+                Optional<String> objection = weakness(target).or(() -> refusedWrites(target, replicas));
+                if (objection.isPresent()) {
+                    throw new ClusterUnhealthy(objection.get() + "; nothing was changed");
+                }
+                oneCopy(target, replicas).ifPresent(warning);
+            }
+        }
+    }
+
+    /** Why the switch would make a primary refuse all writes if it had only these replicas; empty if it would not. */
+    Optional<String> refusedWrites(NodeReport primary, List<NodeReport> replicas) {
+        return wanted.position() != Promise.ZONES || replicas.stream().anyMatch(replica -> isInOtherZone(replica, primary)) ? Optional.empty()
+                : Optional.of("with the promise zones, " + primary.address() + " takes no write without a replica in another availability-zone. "
+                        + "Add one first, or run " + survey.command("promise", "on"));
+    }
+
+    /** The warning for a primary with a quorum that has only these replicas; empty if it has any. */
+    Optional<String> oneCopy(NodeReport primary, List<NodeReport> replicas) {
+        return counted(primary) < 0 || !replicas.isEmpty() ? Optional.empty()
+                : Optional.of("The promise falls short: " + primary.address() + " has no replica, so its keys have one copy");
     }
 
     static boolean isInOtherZone(NodeReport replica, NodeReport primary) {

@@ -15,11 +15,13 @@ public final class Leaving {
     private final Survey survey;
     private final NodeReport leaver;
     private final Links links;
+    private final ClusterPromise promise;
 
     public Leaving(Survey survey, NodeReport leaver, Links links) {
         this.survey = survey;
         this.leaver = leaver;
         this.links = links;
+        promise = new ClusterPromise(survey);
     }
 
     /** The reason why the node cannot leave; empty if it can. */
@@ -40,7 +42,24 @@ public final class Leaving {
         return survey.replicasOf(leaver).stream()
                 .flatMap(replica -> Joining.primaryInNeed(survey, replica)
                         .flatMap(primary -> MemoryLimit.lackAsPrimary(replica, primary, false, survey)).stream())
-                .findFirst();
+                .findFirst()
+                // without an answer of the replica, its primary refuses writes already
+                .or(() -> primary().filter(_ -> leaver.reachable()).flatMap(primary -> promise.refusedWrites(primary, staying(primary))));
+    }
+
+    /** Says so if the node is the last replica of a primary with a quorum. */
+    public Optional<String> warning() {
+        return primary().flatMap(primary -> promise.oneCopy(primary, staying(primary)));
+    }
+
+    /** The primary of the node, if that answers and has slots. */
+    private Optional<NodeReport> primary() {
+        return survey.primaries().stream()
+                .filter(primary -> !primary.slots().isEmpty() && leaver.hasEntry() && leaver.self().primaryId().equals(primary.id())).findFirst();
+    }
+
+    private List<NodeReport> staying(NodeReport primary) {
+        return survey.replicasOf(primary).stream().filter(replica -> !replica.id().equals(leaver.id())).toList();
     }
 
     /** The primary that serves no client because the node may have more of its data. It goes on with what it has when the node has left. */

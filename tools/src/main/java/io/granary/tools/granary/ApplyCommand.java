@@ -1,6 +1,7 @@
 package io.granary.tools.granary;
 
 import io.granary.slots.SlotSet;
+import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.move.Leftovers;
@@ -58,6 +59,7 @@ final class ApplyCommand implements Callable<Integer> {
         facts.put("slotsDoneBefore", done);
         verb.show(survey, leftovers, rest);
         verb.requireRoom(survey, rest);
+        new ClusterPromise(survey).requireFitForSlots(rest.targets(), verb.screen()::warn);
         verb.carryOut(survey, leftovers, rest, facts);
         verb.screen().print(facts);
         return ExitCode.OK;

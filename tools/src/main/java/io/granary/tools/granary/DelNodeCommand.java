@@ -62,6 +62,7 @@ final class DelNodeCommand implements Callable<Integer> {
                         + "; del-node may be repeated with its id");
             }
             tell(survey, leaver, moved, leaving.reset(deadline));
+            leaving.warning().ifPresent(screen::warn);
         }
         return ExitCode.OK;
     }

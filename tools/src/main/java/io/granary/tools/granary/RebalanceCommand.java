@@ -1,6 +1,7 @@
 package io.granary.tools.granary;
 
 import io.granary.slots.SlotSet;
+import io.granary.tools.cluster.ClusterPromise;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.ReplicaExchange;
@@ -84,6 +85,7 @@ final class RebalanceCommand implements Callable<Integer> {
         verb.show(survey, leftovers, plan);
         show(verb, survey, holders, costs, plan);
         verb.requireRoom(survey, plan);
+        new ClusterPromise(survey).requireFitForSlots(plan.targets(), verb.screen()::warn);
         Map<String, Object> facts = verb.facts(survey, leftovers, plan);
         facts.put("by", measure.toString());
         facts.put("nodes", shares(survey, holders, costs, plan));

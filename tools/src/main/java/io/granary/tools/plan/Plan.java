@@ -30,6 +30,11 @@ public record Plan(List<Move> moves) {
         return moves.isEmpty();
     }
 
+    /** The IDs of the nodes that get slots. */
+    public List<String> targets() {
+        return moves.stream().map(Move::target).distinct().toList();
+    }
+
     public int slotCount() {
         return moves.stream().mapToInt(Move::slotCount).sum();
     }

@@ -185,6 +185,44 @@ class PromiseVerbTest extends ClusterStories {
     }
 
     @Simulated
+    void aVerbSaysSoIfItLeavesAShardWithOneCopy() throws IOException {
+        Run.expecting(0, "promise", any, "on");
+        String added = newcomer().address().toString();
+        TrialNode primary = cluster.primaries().getLast();
+        Run.expecting(0, "add-node", added, any);
+
+        assertThat(Run.expecting(0, "reshard", any, "--to", added, "--ranges", "0-9", "--yes").err()).contains(added + " has no replica");
+        assertThat(Run.expecting(0, "del-node", any, cluster.replicaOf(primary).address().toString()).err())
+                .contains(primary.address() + " has no replica");
+    }
+
+    @Simulated
+    void withZonesNoVerbLeavesAShardInOneZone() throws IOException {
+        for (TrialNode primary : cluster.primaries()) {
+            primary.ask("CONFIG", "SET", "availability-zone", "a");
+            cluster.replicaOf(primary).ask("CONFIG", "SET", "availability-zone", "b");
+        }
+        assertThat(Run.expecting(0, "promise", any, "zones").out()).contains("linearizable; each write is in two zones");
+        String primary = newcomer("--availability-zone", "a").address().toString();
+        String replica = newcomer("--availability-zone", "b").address().toString();
+        String[] reshard = {"reshard", any, "--to", primary, "--ranges", "0-5000", "--yes"};
+        String refusal = primary + " takes no write without a replica in another availability-zone";
+        List<Address> nodes = cluster.nodes().stream().map(TrialNode::address).toList();
+        try (CheckedLoad load = CheckedLoad.start(nodes, _ -> true, CLIENTS, KEYS, PACE_NS)) {
+            Run.expecting(0, "add-node", primary, any);
+            assertThat(Run.expecting(3, reshard).err()).contains(refusal, "nothing was changed");
+            Run.expecting(0, "add-node", replica, any, "--primary-id", primary);
+            Run.expecting(0, reshard);
+            assertThat(Run.expecting(1, "del-node", any, replica).err()).contains(refusal, "nothing was changed");
+            Run.expecting(0, "failover", any, replica);
+            assertThat(Run.expecting(0, "promise", any, "on").out()).contains(KEPT);
+            Run.expecting(0, "del-node", any, primary);
+            load.stop();
+            assertThat(load.faults()).isEmpty();
+        }
+    }
+
+    @Simulated
     void directivesOfSingleNodesAreCompared() throws IOException {
         for (TrialNode node : cluster.nodes()) {
             node.ask("CONFIG", "SET", "cluster-write-quorum", "majority", "cluster-linearizable-reads", "yes");
@@ -194,6 +232,7 @@ class PromiseVerbTest extends ClusterStories {
         assertThat(Run.expecting(0, "promise", any).out()).contains(KEPT);
 
         weak.ask("CONFIG", "SET", "cluster-linearizable-reads", "no");
+        assertThat(weak.log()).content().contains("changed cluster-linearizable-reads from yes to no");
         assertThat(Run.expecting(3, "promise", any).out()).contains("falls short: " + weak.address() + " lacks cluster-linearizable-reads yes");
         assertThat(Run.expecting(0, "status", any).out()).contains("Promise: falls short: " + weak.address());
         assertThat(Run.expecting(0, "check", any).out()).contains("lacks cluster-linearizable-reads yes. Run granary promise " + any + " on");
