@@ -9,6 +9,7 @@ import io.granary.node.simulation.Simulation;
 import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
+import io.granary.tools.granary.StoryPromise;
 import io.granary.tools.trial.SimulatedMachine;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Applications move from a server to a cluster while they write. A take-over from Redis 6 needs stopped writers. */
 @Tag("system")
+@Tag(StoryPromise.TAG)
 class FollowTest {
 
     private static final int WAIT_MS_MAX = 1000;

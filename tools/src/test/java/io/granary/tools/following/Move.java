@@ -8,6 +8,7 @@ import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.granary.Run;
+import io.granary.tools.granary.StoryPromise;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.net.Socket;
@@ -55,8 +56,8 @@ final class Move implements AutoCloseable {
         String port = Integer.toString(server.address().port());
         replica = replicas ? program.start(folder.resolve("replica"), "--replicaof", Address.LOOPBACK, port) : null;
         line = new Line(server.address());
-        cluster = NewCluster.start(ClusterPlan.of(3, replicas ? 1 : 0, "--cluster-databases", "16",
-                "--enable-debug-command", "yes", "--cluster-shared", "functions"), List.of());
+        cluster = NewCluster.start(ClusterPlan.of(3, replicas ? 1 : 0, StoryPromise.directives("--cluster-databases", "16",
+                "--enable-debug-command", "yes", "--cluster-shared", "functions")), List.of());
     }
 
     /** Gives the server keys of some types before the cluster follows it. */

@@ -17,9 +17,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups of a cluster whose slots move. */
+@Tag(StoryPromise.TAG)
 class BackupDuringMoveTest extends EmbeddedStories {
 
     private static final Access ACCESS = Access.within(5000);
@@ -33,7 +35,7 @@ class BackupDuringMoveTest extends EmbeddedStories {
 
     @BeforeEach
     void start() {
-        cluster = EmbeddedCluster.start(2, "--repl-diskless-sync-delay", "0");
+        cluster = EmbeddedCluster.startWithReplicas(2, 1, StoryPromise.directives("--repl-diskless-sync-delay", "0"));
         any = Address.parse(cluster.node(0).address());
     }
 

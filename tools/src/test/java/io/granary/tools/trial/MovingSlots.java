@@ -10,6 +10,7 @@ import io.granary.slots.Slot;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.granary.StoryPromise;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -20,10 +21,12 @@ import java.util.Map;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 
 /**
  * A cluster in this process for tests of {@code CLUSTER MIGRATESLOTS}: how it is filled, and asked what became of a move.
  */
+@Tag(StoryPromise.TAG)
 abstract class MovingSlots {
 
     /** A value that goes in pieces is longer than this. */
@@ -46,8 +49,8 @@ abstract class MovingSlots {
     }
 
     void start(int primaries, int replicas) {
-        cluster = EmbeddedCluster.startWithReplicas(primaries, replicas, "--enable-debug-command", "yes",
-                "--repl-diskless-sync-delay", "0");
+        cluster = EmbeddedCluster.startWithReplicas(primaries, replicas,
+                StoryPromise.directives("--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0"));
     }
 
     Connection connect(int node) throws IOException {
