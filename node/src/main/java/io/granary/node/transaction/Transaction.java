@@ -60,12 +60,15 @@ public final class Transaction {
         }
 
         @Override
-        public void touched(KeyState before, KeyState after) {
+        public boolean touched(KeyState before, KeyState after) {
             if (after != KeyState.LIVE && (expired || before == KeyState.ABSENT)) {
                 expired = after == KeyState.EXPIRED;
-            } else if (!forgotten) {
+                return true;
+            }
+            if (!forgotten) {
                 spoiled = true;
             }
+            return false;
         }
     }
 

@@ -6,7 +6,7 @@ public interface Watcher {
 
     /**
      * Called when the key was changed or removed. The caller is the thread that has changed the key, and it holds the slot's
-     * lock.
+     * lock. Returns whether the client has to learn of further changes.
      */
-    void touched(KeyState before, KeyState after);
+    boolean touched(KeyState before, KeyState after);
 }

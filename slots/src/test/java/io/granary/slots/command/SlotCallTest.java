@@ -41,7 +41,7 @@ class SlotCallTest {
     private AtomicInteger watch(String key) {
         AtomicInteger touched = new AtomicInteger();
         SlotStore store = server.keyspace().store(0, 0);
-        store.clients().watch(key.getBytes(StandardCharsets.US_ASCII), (_, _) -> touched.incrementAndGet());
+        store.clients().watch(key.getBytes(StandardCharsets.US_ASCII), (_, _) -> touched.incrementAndGet() > 0);
         return touched;
     }
 

@@ -176,6 +176,28 @@ class KeyspaceTest {
     }
 
     @Test
+    void aWatcherThatHasLearntEnoughCostsLaterWritesNothing() {
+        try (Fixture fixture = new Fixture(false)) {
+            SlotStore store = fixture.only();
+            List<Integer> told = new ArrayList<>();
+            int crowd = 4_000;
+            for (int i = 0; i < crowd; i++) {
+                int number = i;
+                store.clients().watch(Fixture.bytes("k"), (_, _) -> {
+                    told.add(number);
+                    return number == 7;
+                });
+            }
+            fixture.hash("k");
+            store.changed(fixture.scratch, 1, 1, null);
+            assertThat(told).hasSize(crowd).isSorted();
+            told.clear();
+            store.changed(fixture.scratch, 1, 1, null);
+            assertThat(told).containsExactly(7);
+        }
+    }
+
+    @Test
     void aRandomKeyComesFromAnySlot() {
         try (Fixture fixture = new Fixture(true)) {
             Random random = new Random(2);
