@@ -20,12 +20,15 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyWait;
+import io.granary.slots.keyspace.ClientsOfKeys;
+import io.granary.slots.keyspace.Demand;
 import io.granary.slots.keyspace.KeyWaiter;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
-import io.granary.slots.memory.Layouts;
 import io.netty.buffer.ByteBuf;
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -38,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 final class BlockedRequest implements KeyWaiter, BlockedCommand {
 
     /** What the wait for a key takes on the heap beside the name, about, in bytes. */
-    private static final long KEY_BYTES = 256;
+    private static final long KEY_BYTES = 448;
     private static final int FEW_KEYS = 16;
 
     private final BlockedRequests all;
@@ -47,7 +50,8 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     private final KeyWait wait;
     private final Command<NodeCall> command;
     private final CommandQueue copy = new CommandQueue();
-    private final byte[][] keys;
+    private final List<ByteBuffer> keys;
+    private final Demand demand;
     private final int database;
     private final int slot;
     /** The term of the lease in which the client has found no data; {@link Suspension#NO_WRITE} at a replica. */
@@ -58,13 +62,12 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     private long ranNanos;
     private volatile boolean failed;
     private volatile boolean denied;
-    /** See {@link KeyWait#againAtMs}. */
+    /** See {@link KeyWait#againAtMs}. The first client of a line keeps this time for all of them. */
     private volatile long againAtMs;
-    /**
-     * Whether the copy of the request is still needed, although the client is no longer blocked. Guarded by the lock of the
-     * keys.
-     */
+    /** Whether the client keeps its place and the copy of its request, although it is claimed. Guarded by the lock of the keys. */
     private boolean served;
+    /** Whether the store has the client among those that wait. Guarded by the lock of the keys. */
+    private boolean inLine;
 
     private BlockedRequest(
             BlockedRequests all, DispatchServices services, LoopStatistics statistics, NodeCall call, KeyWait wait) {
@@ -73,7 +76,6 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
         this.services = services;
         this.session = call.session();
         this.wait = wait;
-        this.againAtMs = wait.againAtMs();
         this.command = services.table().find(request);
         this.database = call.database();
         this.slot = call.store().slot();
@@ -84,10 +86,11 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
         if (count > FEW_KEYS) {
             HeapRoom.require(count * KEY_BYTES + request.extent());
         }
-        keys = new byte[count][];
-        for (int i = 0; i < keys.length; i++) {
-            keys[i] = HeapRoom.copy(request, wait.firstKey() + i);
+        keys = new ArrayList<>(count);
+        for (int key = wait.firstKey(); key < wait.behindKeys(); key++) {
+            keys.add(ByteBuffer.wrap(HeapRoom.copy(request, key)));
         }
+        demand = new Demand(wait.type(), wait.endsWithoutValue(), wait.terms(), keys);
         copy.add(command, request, slot, session.channel().alloc(), Long.MAX_VALUE);
         client = session.suspension().block(wait.timeoutMs(), this);
     }
@@ -134,8 +137,38 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
 
     private void enter() {
         all.add(this);
-        for (byte[] key : keys) {
-            services.keyspace().store(database, slot).clients().await(key, this);
+        ofKeys().await(this);
+        inLine = true;
+        lineIsDueAt(wait.againAtMs());
+    }
+
+    private ClientsOfKeys ofKeys() {
+        return services.keyspace().store(database, slot).clients();
+    }
+
+    /** Gives up the client's place at its keys. The lock of the keys is held. */
+    void leaveLine() {
+        ofKeys().stopAwaiting(this);
+        inLine = false;
+        lineIsDueAt(againAtMs);
+        dueAt(0);
+    }
+
+    boolean isInLine() {
+        return inLine;
+    }
+
+    /** Gives the first client of the line a time at which it checks the keys again. Does nothing for 0. */
+    private void lineIsDueAt(long unixMs) {
+        if (unixMs != 0 && ofKeys().firstLike(this) instanceof BlockedRequest first) {
+            first.dueAt(unixMs);
+        }
+    }
+
+    private void dueAt(long unixMs) {
+        if (unixMs != againAtMs) {
+            againAtMs = unixMs;
+            all.timed(this, unixMs != 0);
         }
     }
 
@@ -156,8 +189,13 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     }
 
     @Override
-    public boolean endsWithoutValue() {
-        return wait.endsWithoutValue();
+    public List<ByteBuffer> keys() {
+        return keys;
+    }
+
+    @Override
+    public Demand demand() {
+        return demand;
     }
 
     /** Whether this thread is the client's event loop. */
@@ -226,20 +264,18 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
             return;
         }
         try {
-            againAtMs = 0;
-            for (byte[] key : keys) {
-                keyspace.store(database, slot).clients().wake(Layouts.nativeCopy(key), 0, key.length);
-            }
+            dueAt(0);
+            keys.forEach(ofKeys()::wake);
         } finally {
             lock.unlock();
         }
     }
 
-    /** Keeps the client blocked, behind all others that are blocked on its keys. The lock of the keys is held. */
+    /** Keeps the client blocked, because it has found no data. The lock of the keys is held. */
     void waitOn(KeyWait next) {
-        againAtMs = next.againAtMs();
+        lineIsDueAt(next.againAtMs());
         served = false;
-        enter();
+        all.add(this);
         client.waitOn();
         if (session.tracking() != null) {
             session.channel().eventLoop().execute(() -> session.pushes().write(this::tellOfExpiredKeys));
@@ -294,6 +330,7 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
                 // the client is being served
                 return null;
             }
+            leaveLine();
         } finally {
             lock.unlock();
         }
@@ -320,14 +357,11 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
     }
 
     private void leaveKeys() {
-        Keyspace keyspace = services.keyspace();
-        StripeLock lock = keyspace.lock(slot);
+        StripeLock lock = services.keyspace().lock(slot);
         lock.lock();
         try {
-            for (byte[] key : keys) {
-                keyspace.store(database, slot).clients().stopAwaiting(key, this);
-            }
             if (!served) {
+                leaveLine();
                 copy.clear();
             }
         } finally {

@@ -18,6 +18,8 @@ public final class BlockedRequests implements BlockedOnKeys.Factory {
             "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";
 
     private final Set<BlockedRequest> clients = ConcurrentHashMap.newKeySet();
+    /** The clients that have to check their keys again at some time. Each is the first of its line. */
+    private final Set<BlockedRequest> timed = ConcurrentHashMap.newKeySet();
 
     @Override
     public BlockedOnKeys create(
@@ -27,12 +29,12 @@ public final class BlockedRequests implements BlockedOnKeys.Factory {
 
     /** Lets clients check their keys again if the time for it has come. No lock is held. */
     void wakeDue(Keyspace keyspace, long nowMs) {
-        clients.forEach(client -> client.wakeIfDue(keyspace, nowMs));
+        timed.forEach(client -> client.wakeIfDue(keyspace, nowMs));
     }
 
     /** Whether {@link #wakeDue} has a client to wake at this time. */
     public boolean isDueBy(long unixMs) {
-        for (BlockedRequest client : clients) {
+        for (BlockedRequest client : timed) {
             if (client.isDueBy(unixMs)) {
                 return true;
             }
@@ -50,6 +52,14 @@ public final class BlockedRequests implements BlockedOnKeys.Factory {
 
     void remove(BlockedRequest client) {
         clients.remove(client);
+    }
+
+    void timed(BlockedRequest client, boolean is) {
+        if (is) {
+            timed.add(client);
+        } else {
+            timed.remove(client);
+        }
     }
 
     /** Disconnects all blocked clients with an error, because this node has become a replica. From any thread. */

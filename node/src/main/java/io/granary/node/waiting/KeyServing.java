@@ -8,9 +8,7 @@ import io.granary.node.dispatch.WokenExecution;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.KeyWait;
-import io.granary.slots.keyspace.KeyWaiter;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.ReadyKey;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import io.netty.buffer.ByteBuf;
@@ -34,7 +32,7 @@ import java.util.random.RandomGenerator;
  * <p>BACKGROUND. Other clients must never see an element that a blocked client will get: LPUSH to a list on which a client is
  * blocked leaves no list behind. So this class serves the blocked clients after the unit that has made a key ready, and before
  * the locks of that unit are released. It serves the keys in the order of their changes, and the clients of a key in the order
- * in which they were blocked.
+ * of Redis, until the key has nothing left for them ({@code BlockingKeys}).
  *
  * <p>BEHAVIOR. First this class claims the client: from then on neither a timeout nor a closed connection can leave an element
  * without a receiver. Then the request of the client runs again from the start, as a unit of its own ({@link WokenExecution}). Its
@@ -69,7 +67,7 @@ final class KeyServing implements BlockedOnKeys {
     @Override
     public void serve(StripeLock lock) {
         while (lock.hasReadyKeys() && !services.condition().loading()) {
-            serve(lock.nextReadyKey());
+            lock.nextReadyKey().serve(services.clock().unixMs(), waiter -> waitsOn((BlockedRequest) waiter));
         }
     }
 
@@ -102,19 +100,15 @@ final class KeyServing implements BlockedOnKeys {
         execution.close();
     }
 
-    private void serve(ReadyKey key) {
-        for (KeyWaiter waiter : key.waiters()) {
-            long record = key.record();
-            if (key.hasExpired(services.clock().unixMs())) {
-                // As in Redis, the next command on the key deletes it, and the clients stay blocked.
-                return;
-            }
-            BlockedRequest client = (BlockedRequest) waiter;
-            boolean hasValue = record != SlotStore.NONE && key.store().type(record) == client.keyWait().type().code;
-            if ((hasValue || client.keyWait().endsWithoutValue()) && client.claim()) {
-                client.session().runFor(() -> run(client));
-            }
+    /** Runs the command of a client again. Returns whether the client still waits. */
+    private boolean waitsOn(BlockedRequest client) {
+        if (client.claim()) {
+            client.session().runFor(() -> run(client));
+        } else {
+            // The wait has just ended on another thread, which needs the lock to take the client out of its line.
+            client.leaveLine();
         }
+        return client.isInLine();
     }
 
     private void run(BlockedRequest client) {
@@ -128,6 +122,7 @@ final class KeyServing implements BlockedOnKeys {
             client.waitOn(next);
         } else {
             List<ByteBuf> reply = execution.takeReply();
+            client.leaveLine();
             client.forget();
             boolean reads = services.condition().replica() && !client.command().is(CommandFlag.WRITE);
             client.reply(

@@ -3,6 +3,7 @@ package io.granary.node.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -51,6 +52,16 @@ class BlockingGroupsTest extends WithWaitingClients {
         assertThat(client.reply()).contains("\"1-0\"");
         assertThat(other.reply()).contains("\"1-0\"");
         assertThat(writer.ask("XPENDING", "stream", "other")).startsWith("1) (integer) 0");
+    }
+
+    @Test
+    void allConsumersOfAGroupLearnThatItHasEnded() {
+        List<Wire> clients = List.of(reads("alice"), reads("bob"), reads("carol"));
+        writer.ask("XADD", "stream", "1-0", "field", "a");
+        writer.ask("XGROUP", "DESTROY", "stream", "group");
+        assertThat(clients.get(0).reply()).contains("\"1-0\"");
+        assertThat(clients.get(1).reply()).matches(GONE);
+        assertThat(clients.get(2).reply()).matches(GONE);
     }
 
     @Test

@@ -5,6 +5,7 @@ import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.DoubleParser;
 import java.math.BigDecimal;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes a blocked client: the keys that it waits for, and how its blocking command continues. After the timeout, the client gets a null
@@ -18,12 +19,14 @@ import java.util.Map;
  *     finds no data, the client continues to wait
  * @param endsWithoutValue whether {@code again} also runs when a key is removed or gets another type, so that the command can
  *     return an error
- * @param againAtMs unix time at which {@code again} runs even if no key has changed; 0 for never
+ * @param terms what decides beside the keys whether {@code again} finds data, or null. If a client finds none, the clients with equal
+ *     terms and keys do not try
+ * @param againAtMs for a wait with terms: unix time at which {@code again} runs even if no key has changed; 0 for never
  * @param resolved what arguments meant when the client was blocked, if they would mean something else later
  */
 public record KeyWait(
         int firstKey, int behindKeys, ValueType type, long timeoutMs, Body<SlotCall> again, boolean endsWithoutValue,
-        long againAtMs, Map<Integer, byte[]> resolved) {
+        @Nullable Object terms, long againAtMs, Map<Integer, byte[]> resolved) {
 
     private static final double MS_PER_SECOND = 1000;
     private static final int LONG_DOUBLE_EXPONENT_MAX = 4932;
@@ -31,7 +34,7 @@ public record KeyWait(
 
     /** As the other constructor, for a request that always means the same, and a client that continues to wait when a key is removed. */
     public KeyWait(int firstKey, int behindKeys, ValueType type, long timeoutMs, Body<SlotCall> again) {
-        this(firstKey, behindKeys, type, timeoutMs, again, false, 0, Map.of());
+        this(firstKey, behindKeys, type, timeoutMs, again, false, null, 0, Map.of());
     }
 
     /** The arguments with which the client can be blocked again, as if it had been all the time. */

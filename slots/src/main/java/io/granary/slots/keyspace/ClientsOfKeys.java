@@ -4,7 +4,6 @@ import static io.granary.slots.memory.Layouts.BYTE;
 
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +24,7 @@ public final class ClientsOfKeys {
 
     // -- clients that watch keys
 
-    /** Adds a client that learns of each change of a key. */
+    /** Adds a client that learns of the changes of a key. */
     public void watch(byte[] key, Watcher watcher) {
         if (watched == null) {
             watched = new WatchedKeys();
@@ -54,23 +53,23 @@ public final class ClientsOfKeys {
 
     // -- clients that wait for keys
 
-    /** Adds a client behind all other clients that wait for the key. */
-    public void await(byte[] key, KeyWaiter waiter) {
+    /** Adds a client behind all other clients that wait for its keys. */
+    public void await(KeyWaiter waiter) {
         if (waiting == null) {
             waiting = new BlockingKeys();
         }
         int keys = waiting.keys();
         int keysWithoutValue = waiting.keysWithoutValue();
-        waiting.add(key, waiter);
+        waiting.add(waiter);
         database.stats.awaited(waiting.keys() - keys, waiting.keysWithoutValue() - keysWithoutValue);
     }
 
-    /** Removes a client that no longer waits for the key. */
-    public void stopAwaiting(byte[] key, KeyWaiter waiter) {
+    /** Removes a client that no longer waits. */
+    public void stopAwaiting(KeyWaiter waiter) {
         if (waiting != null) {
             int keys = waiting.keys();
             int keysWithoutValue = waiting.keysWithoutValue();
-            waiting.remove(key, waiter);
+            waiting.remove(waiter);
             database.stats.awaited(waiting.keys() - keys, waiting.keysWithoutValue() - keysWithoutValue);
             if (waiting.isEmpty()) {
                 waiting = null;
@@ -81,18 +80,20 @@ public final class ClientsOfKeys {
     /** Makes the clients that wait for a key look at it again. */
     public void wake(MemorySegment key, long offset, int length) {
         if (waiting != null && length <= WatchedKeys.KEY_BYTES_MAX) {
-            wake(key.asSlice(offset, length).toArray(BYTE));
+            wake(ByteBuffer.wrap(key.asSlice(offset, length).toArray(BYTE)));
         }
     }
 
-    private void wake(byte[] key) {
+    /** As the other method, for a name that wraps a whole array. */
+    public void wake(ByteBuffer key) {
         if (waiting != null && waiting.holds(key)) {
-            database.ready(store, ByteBuffer.wrap(key));
+            database.ready(store, key);
         }
     }
 
-    List<KeyWaiter> waitingFor(ByteBuffer key) {
-        return waiting == null ? List.of() : waiting.of(key);
+    /** The first of the waiting clients that have the same terms as this one; null if there is none. */
+    public @Nullable KeyWaiter firstLike(KeyWaiter waiter) {
+        return waiting == null ? null : waiting.first(waiter.keys().getFirst(), waiter.demand());
     }
 
     @Nullable BlockingKeys waiting() {
@@ -124,7 +125,7 @@ public final class ClientsOfKeys {
             if (watched != null && watched.holds(bytes)) {
                 watched.touched(bytes, KeyState.LIVE, state(bytes));
             }
-            wake(bytes);
+            wake(ByteBuffer.wrap(bytes));
         }
     }
 
@@ -139,7 +140,7 @@ public final class ClientsOfKeys {
             if (watched != null) {
                 watched.touched(key, KeyState.LIVE, KeyState.ABSENT);
             }
-            wake(key);
+            wake(ByteBuffer.wrap(key));
         }
     }
 

@@ -1,10 +1,13 @@
 package io.granary.slots.keyspace;
 
-/** A client that waits until a key has data for it: BLPOP and similar commands. */
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** A client that waits until a key has data for it: BLPOP and similar commands. The results of its methods never change. */
 public interface KeyWaiter {
 
-    /** Whether the wait also ends when the key is removed or gets another type. */
-    default boolean endsWithoutValue() {
-        return false;
-    }
+    /** The keys that the client waits for. They belong to one store. */
+    List<ByteBuffer> keys();
+
+    Demand demand();
 }

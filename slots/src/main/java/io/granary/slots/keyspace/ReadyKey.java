@@ -1,30 +1,31 @@
 package io.granary.slots.keyspace;
 
 import java.nio.ByteBuffer;
-import java.util.List;
+import java.util.function.Predicate;
 
 /** A key that has changed and that clients wait for. */
 public record ReadyKey(SlotStore store, ByteBuffer name) {
 
-    private byte[] bytes() {
-        byte[] bytes = new byte[name.remaining()];
-        name.duplicate().get(bytes);
-        return bytes;
+    /**
+     * Offers the key to its clients in their order, as long as it may have data for them. The caller holds the slot's lock.
+     *
+     * @param waitsOn runs the command of a client. Returns true if the client still waits. Otherwise it has called {@link
+     *     ClientsOfKeys#stopAwaiting}
+     */
+    public void serve(long nowMs, Predicate<KeyWaiter> waitsOn) {
+        BlockingKeys waiting = store.clients().waiting();
+        if (waiting != null) {
+            waiting.serve(name, demand -> concerns(demand, nowMs), waitsOn);
+        }
     }
 
-    /** The key's record, or {@link SlotStore#NONE}. The caller holds the slot's lock, also for the other methods. */
-    public long record() {
-        return store.find(bytes());
-    }
-
-    /** Whether the key has a record that has expired. */
-    public boolean hasExpired(long nowMs) {
-        long record = record();
-        return record != SlotStore.NONE && store.expiry(record) != RecordLayout.NO_EXPIRY && store.expiry(record) < nowMs;
-    }
-
-    /** The clients that wait for the key, in the order in which they began to wait. */
-    public List<KeyWaiter> waiters() {
-        return store.clients().waitingFor(name);
+    private boolean concerns(Demand demand, long nowMs) {
+        long record = store.find(name.array());
+        if (record == SlotStore.NONE) {
+            return demand.endsWithoutValue();
+        }
+        // As in Redis, the next command on an expired key deletes it, and the clients stay blocked.
+        boolean expired = store.expiry(record) != RecordLayout.NO_EXPIRY && store.expiry(record) < nowMs;
+        return !expired && (store.type(record) == demand.type().code || demand.endsWithoutValue());
     }
 }

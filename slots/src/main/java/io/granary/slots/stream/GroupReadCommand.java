@@ -11,9 +11,11 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
+import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyWait;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.ValueType;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 
@@ -83,7 +85,7 @@ public final class GroupReadCommand {
         }
         if (streams == 0) {
             if (options.timeoutMs() == ReadOptions.NONE || !call.await(new KeyWait(firstKey, behindKeys, ValueType.STREAM,
-                    options.timeoutMs(), GroupReadCommand::run, true, claimableAtMs, Map.of()))) {
+                    options.timeoutMs(), GroupReadCommand::run, true, terms(), claimableAtMs, Map.of()))) {
                 reply.nullArray();
             }
         } else if (reply.resp3()) {
@@ -91,6 +93,11 @@ public final class GroupReadCommand {
         } else {
             reply.arrayBefore(mark, streams);
         }
+    }
+
+    /** The consumers of a group find the same entries, unless they claim after different times. */
+    private Object terms() {
+        return List.of(ByteBuffer.wrap(HeapRoom.copy(call.request(), options.groupArg())), options.minIdleMs());
     }
 
     private StreamValue stream(int key) {

@@ -15,6 +15,7 @@ import io.granary.slots.command.KeyWait;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.ValueType;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -131,7 +132,7 @@ public final class ReadCommand {
     private void await() {
         KeyWait wait = new KeyWait(
                 options.firstKey(), options.firstKey() + options.keys(), ValueType.STREAM, options.timeoutMs(),
-                again -> new ReadCommand(again, options, before).reply(), false, 0, lastIds());
+                again -> new ReadCommand(again, options, before).reply(), false, Arrays.asList(before), 0, lastIds());
         if (options.timeoutMs() == ReadOptions.NONE || !call.await(wait)) {
             call.reply().nullArray();
         }

@@ -1,0 +1,136 @@
+package io.granary.slots.keyspace;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The order in which blocked clients are served, and how many of them a change visits. */
+class BlockingKeysTest {
+
+    private static final int CROWD = 4_000;
+    private static final ByteBuffer KEY = key("key");
+
+    private record Client(int number, List<ByteBuffer> keys, Demand demand, @Nullable String group) implements KeyWaiter {
+
+        static Client of(int number, ValueType type, @Nullable String group, List<ByteBuffer> keys) {
+            return new Client(number, keys, new Demand(type, group != null, group, keys), group);
+        }
+    }
+
+    private final BlockingKeys waiting = new BlockingKeys();
+    private final List<Integer> visited = new ArrayList<>();
+    private int checks;
+
+    private static ByteBuffer key(String name) {
+        return ByteBuffer.wrap(Fixture.bytes(name));
+    }
+
+    /** Makes a pass in which the clients find data if {@code finds} says so. */
+    private void serve(ByteBuffer key, Predicate<Demand> concerns, Predicate<Client> finds) {
+        waiting.serve(key, demand -> {
+            checks++;
+            return concerns.test(demand);
+        }, waiter -> {
+            Client client = (Client) waiter;
+            visited.add(client.number());
+            boolean found = finds.test(client);
+            if (found) {
+                waiting.remove(client);
+            }
+            return !found;
+        });
+    }
+
+    @Test
+    void aPassEndsWhenTheListIsEmpty() {
+        for (int i = 0; i < CROWD; i++) {
+            waiting.add(Client.of(i, ValueType.LIST, null, List.of(key("own:" + i), KEY)));
+        }
+        serve(KEY, _ -> visited.size() < 2, _ -> true);
+        assertThat(visited).containsExactly(0, 1);
+        assertThat(checks).isLessThan(10);
+    }
+
+    @Test
+    void clientsThatWaitForAnotherTypeAreNotVisited() {
+        for (int i = 0; i < CROWD; i++) {
+            waiting.add(Client.of(i, ValueType.SORTED_SET, null, List.of(KEY)));
+        }
+        waiting.add(Client.of(CROWD, ValueType.LIST, null, List.of(KEY)));
+        serve(KEY, demand -> demand.type() == ValueType.LIST, _ -> true);
+        assertThat(visited).containsExactly(CROWD);
+        assertThat(checks).isLessThan(10);
+    }
+
+    @Test
+    void anEntryVisitsTheConsumerThatGetsItAndOneMoreOfEachGroup() {
+        for (int i = 0; i < CROWD; i++) {
+            waiting.add(Client.of(i, ValueType.STREAM, "group:" + i % 2, List.of(KEY, key("other"))));
+        }
+        serve(KEY, _ -> true, client -> client.number() < 2);
+        assertThat(visited).containsExactly(0, 1, 2, 3);
+        assertThat(checks).isLessThan(10);
+    }
+
+    @Test
+    void aClientWithoutTermsThatFindsNothingGoesBehindTheOthers() {
+        for (int i = 0; i < 3; i++) {
+            waiting.add(Client.of(i, ValueType.LIST, null, List.of(KEY)));
+        }
+        serve(KEY, _ -> visited.size() < 2, client -> client.number() == 1);
+        serve(KEY, _ -> true, _ -> false);
+        assertThat(visited).containsExactly(0, 1, 2, 0);
+    }
+
+    /** The model is Redis's algorithm: one queue, and each consumer of the stream that finds nothing goes to its end. */
+    @Test
+    @Tag("seeded")
+    void consumersOfSeveralStreamsAreServedAsIfEachHadTried() {
+        long seed = Long.getLong("granary.seed", 1);
+        System.out.println("BlockingKeysTest: seed " + seed);
+        Random random = new Random(seed);
+        List<Client> queue = new ArrayList<>();
+        for (int step = 0; step < 20_000; step++) {
+            int choice = random.nextInt(10);
+            if (choice < 6 && queue.size() < 40) {
+                List<ByteBuffer> keys = random.ints(1 + random.nextInt(3), 0, 4).mapToObj(i -> key("s" + i)).toList();
+                queue.add(Client.of(step, ValueType.STREAM, "group:" + random.nextInt(2), keys));
+                waiting.add(queue.getLast());
+            } else if (choice == 6 && !queue.isEmpty()) {
+                waiting.remove(queue.remove(random.nextInt(queue.size())));
+            } else {
+                addEntries(key("s" + random.nextInt(4)), random.nextInt(3), queue);
+            }
+            long keys = queue.stream().flatMap(client -> client.keys().stream()).distinct().count();
+            assertThat(waiting.keys()).isEqualTo((int) keys).isEqualTo(waiting.keysWithoutValue());
+        }
+    }
+
+    private void addEntries(ByteBuffer stream, int entries, List<Client> queue) {
+        List<Client> expected = new ArrayList<>();
+        Predicate<Client> ofModel = takes(entries, expected);
+        for (Client client : List.copyOf(queue)) {
+            if (client.keys().contains(stream) && queue.remove(client) && !ofModel.test(client)) {
+                queue.add(client);
+            }
+        }
+        List<Client> served = new ArrayList<>();
+        serve(stream, _ -> true, takes(entries, served));
+        assertThat(served).isEqualTo(expected);
+    }
+
+    /** Each group has so many entries, and a consumer takes one. */
+    private static Predicate<Client> takes(int entries, List<Client> served) {
+        Map<String, Integer> tries = new HashMap<>();
+        return client -> tries.merge(String.valueOf(client.group()), 1, Integer::sum) <= entries && served.add(client);
+    }
+}
