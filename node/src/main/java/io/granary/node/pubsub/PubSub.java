@@ -5,6 +5,7 @@ import io.granary.node.client.ClientSession;
 import io.granary.resp.Request;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Glob;
+import io.granary.slots.command.LiteralIndex;
 import io.granary.slots.keyspace.HeapLimit;
 import io.granary.slots.keyspace.HeapShare;
 import io.granary.slots.memory.SpinLock;
@@ -35,6 +36,7 @@ public final class PubSub {
     private final SpinLock lock = new SpinLock();
     private final Map<ChannelName, Topic> channels = new ConcurrentHashMap<>();
     private final Map<ChannelName, Topic> patterns = new ConcurrentHashMap<>();
+    private final LiteralIndex<Topic> patternIndex = new LiteralIndex<>();
     private final Map<ChannelName, Topic> shardChannels = new ConcurrentHashMap<>();
     private final Map<EventLoop, DeliveryQueue> queues = new ConcurrentHashMap<>();
     private final EventSubscriptions events = new EventSubscriptions();
@@ -78,7 +80,7 @@ public final class PubSub {
         LoopSubscribers group = null;
         boolean first = false;
         while (group == null) {
-            Topic topic = topics(kind).computeIfAbsent(name, missing -> new Topic(kind, missing));
+            Topic topic = topics(kind).computeIfAbsent(name, missing -> begin(kind, missing));
             lock.lock();
             if (!topic.ended()) {
                 group = topic.join(subscriber.queue());
@@ -87,7 +89,7 @@ public final class PubSub {
             }
             lock.unlock();
             if (group == null) {
-                topics(kind).remove(name, topic);
+                forget(topic);
             }
         }
         if (first) {
@@ -130,7 +132,21 @@ public final class PubSub {
         share.give(cost(topic.name().bytes().length));
         if (topic.ended()) {
             events.end(topic);
-            topics(topic.kind()).remove(topic.name(), topic);
+            forget(topic);
+        }
+    }
+
+    private Topic begin(TopicKind kind, ChannelName name) {
+        Topic topic = new Topic(kind, name);
+        if (kind == TopicKind.PATTERN) {
+            patternIndex.add(topic, topic.literals());
+        }
+        return topic;
+    }
+
+    private void forget(Topic ended) {
+        if (topics(ended.kind()).remove(ended.name(), ended) && ended.kind() == TopicKind.PATTERN) {
+            patternIndex.remove(ended);
         }
     }
 
@@ -210,7 +226,7 @@ public final class PubSub {
             return List.of();
         }
         List<Topic> matching = new ArrayList<>();
-        for (Topic pattern : patterns.values()) {
+        for (Topic pattern : patternIndex.candidates(channel.bytes())) {
             if (pattern.matches(channel)) {
                 matching.add(pattern);
             }

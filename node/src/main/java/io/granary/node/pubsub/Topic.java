@@ -3,6 +3,7 @@ package io.granary.node.pubsub;
 import io.granary.slots.Slot;
 import io.granary.slots.command.Glob;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,11 @@ final class Topic {
     /** Whether this pattern matches a channel. */
     boolean matches(ChannelName channel) {
         return glob != null && glob.matches(channel.bytes(), channel.bytes().length);
+    }
+
+    /** Bytes that each channel contains which this pattern matches. */
+    List<byte[]> literals() {
+        return glob == null ? List.of() : glob.literals();
     }
 
     /** How many clients are subscribed. From any thread. */

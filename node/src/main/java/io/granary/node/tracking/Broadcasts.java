@@ -1,9 +1,15 @@
 package io.granary.node.tracking;
 
 import io.granary.node.client.ClientSession;
+import io.granary.slots.command.LiteralIndex;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Broadcasts {
 
-    private volatile Prefix[] prefixes = {};
+    private final Map<byte[], Prefix> prefixes = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final LiteralIndex<Prefix> index = new LiteralIndex<>();
+    /** The prefixes with changes that were not sent yet, in the order in which Redis sends them. */
+    private final Set<byte[]> untold = new ConcurrentSkipListSet<>(Arrays::compareUnsigned);
     private final AtomicBoolean ordered = new AtomicBoolean();
     private final AtomicLong changes = new AtomicLong();
     /** The number of changes that were already sent to the clients. */
@@ -22,33 +31,25 @@ final class Broadcasts {
 
     /** How many prefixes there are. */
     int size() {
-        return prefixes.length;
+        return prefixes.size();
     }
 
     synchronized void join(TrackedClient client, byte[] text) {
-        Prefix prefix = find(text);
+        Prefix prefix = prefixes.get(text);
         if (prefix == null) {
             prefix = new Prefix(text);
-            prefixes = Arrays.copyOf(prefixes, prefixes.length + 1);
-            prefixes[prefixes.length - 1] = prefix;
+            prefixes.put(text, prefix);
+            index.add(prefix, List.of(text));
         }
         prefix.add(client);
     }
 
     synchronized void leave(TrackedClient client, byte[] text) {
-        Prefix prefix = find(text);
+        Prefix prefix = prefixes.get(text);
         if (prefix != null && prefix.remove(client)) {
-            prefixes = Arrays.stream(prefixes).filter(each -> each != prefix).toArray(Prefix[]::new);
+            prefixes.remove(text);
+            index.remove(prefix);
         }
-    }
-
-    private @Nullable Prefix find(byte[] text) {
-        for (Prefix prefix : prefixes) {
-            if (Arrays.equals(prefix.text(), text)) {
-                return prefix;
-            }
-        }
-        return null;
     }
 
     /**
@@ -59,11 +60,13 @@ final class Broadcasts {
     void changed(MemorySegment key, long offset, int length, @Nullable ClientSession author) {
         byte[] name = null;
         TrackedClient some = null;
-        for (Prefix prefix : prefixes) {
+        for (Prefix prefix : index.candidates(key, offset, length)) {
             if (prefix.matches(key, offset, length)) {
                 name = name == null ? key.asSlice(offset, length).toArray(ValueLayout.JAVA_BYTE) : name;
                 prefix.changed(name, author);
-                some = prefix.any();
+                untold.add(prefix.text());
+                TrackedClient client = prefix.any();
+                some = client == null ? some : client;
             }
         }
         if (some != null) {
@@ -84,16 +87,19 @@ final class Broadcasts {
     private synchronized void tell() {
         ordered.set(false);
         long known = changes.get();
-        for (Prefix prefix : prefixes) {
-            prefix.tell();
+        for (byte[] text : untold) {
+            // A change that comes after this removal adds the prefix again.
+            untold.remove(text);
+            Prefix prefix = prefixes.get(text);
+            if (prefix != null) {
+                prefix.tell();
+            }
         }
         told = known;
     }
 
     /** Drops all recorded changes, because the clients were told to drop all keys. */
     void forget() {
-        for (Prefix prefix : prefixes) {
-            prefix.forget();
-        }
+        prefixes.values().forEach(Prefix::forget);
     }
 }

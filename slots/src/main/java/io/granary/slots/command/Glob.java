@@ -1,9 +1,12 @@
 package io.granary.slots.command;
 
 import io.granary.resp.Request;
+import java.io.ByteArrayOutputStream;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * A glob-style pattern: {@code *}, {@code ?}, {@code [a-z]}, {@code [^a]} and {@code \} before a character that is meant
@@ -26,6 +29,9 @@ public final class Glob {
     /** A pattern with more groups of stars matches nothing. Redis stops at the same depth of its recursion. */
     private static final int STARS_MAX = 1000;
 
+    /** So many literals are enough to tell a pattern from others. */
+    private static final int LITERALS_MAX = 16;
+
     private final byte[] pattern;
     private final boolean ignoreCase;
 
@@ -42,6 +48,39 @@ public final class Glob {
     /** Whether the pattern is a single star. By convention it also matches the empty text. */
     public boolean matchesEverything() {
         return pattern.length == 1 && pattern[0] == '*';
+    }
+
+    /** Runs of bytes that each matching text contains, if the case is not ignored. For {@link LiteralIndex}. */
+    public List<byte[]> literals() {
+        List<byte[]> literals = new ArrayList<>();
+        ByteArrayOutputStream run = new ByteArrayOutputStream();
+        int p = 0;
+        while (p < pattern.length && literals.size() < LITERALS_MAX) {
+            byte first = pattern[p];
+            p = behindElement(p);
+            boolean wildcard = first == '*' || first == '?' || first == '[';
+            if (!wildcard) {
+                run.write(pattern[p - 1]);
+            }
+            if ((wildcard || p == pattern.length) && run.size() > 0) {
+                literals.add(run.toByteArray());
+                run.reset();
+            }
+        }
+        return literals;
+    }
+
+    /** Where the element after that at {@code from} begins. It reads a class as {@link #stepClass} does. */
+    private int behindElement(int from) {
+        int p = from + 1;
+        if (pattern[from] == '[') {
+            p += p < pattern.length && pattern[p] == '^' ? 1 : 0;
+            while (p < pattern.length && pattern[p] != ']') {
+                int left = pattern.length - p;
+                p += pattern[p] == '\\' && left >= 2 ? 2 : left >= 3 && pattern[p + 1] == '-' ? 3 : 1;
+            }
+        }
+        return pattern[from] == '[' || pattern[from] == '\\' ? Math.min(p + 1, pattern.length) : p;
     }
 
     public boolean matches(String text) {
