@@ -83,6 +83,16 @@ public final class AofCommands {
         }
 
         @Override
+        public long offset() {
+            return offset;
+        }
+
+        @Override
+        public Object terms() {
+            return List.of(wantedHere, wantedReplicas);
+        }
+
+        @Override
         public void answer(ReplyWriter reply) {
             reply.array(2);
             reply.integer(here());

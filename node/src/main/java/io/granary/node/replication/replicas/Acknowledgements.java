@@ -6,12 +6,10 @@ import io.granary.node.client.ClientSession;
 import io.granary.node.system.Clock;
 import io.granary.resp.ReplyWriter;
 import java.util.Arrays;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -29,8 +27,7 @@ public final class Acknowledgements {
     private final StreamRequests requests;
     private final Runnable wake;
     private final Clock clock;
-    private final Set<Waiting> waiting = new LinkedHashSet<>();
-    private volatile boolean any;
+    private final WaitsByOffset<Waiting> waiting = new WaitsByOffset<>();
     /** Whether a client waits, and the replicas have not been asked since: see {@link #askForThoseWhoWait}. */
     private final AtomicBoolean asking = new AtomicBoolean();
 
@@ -136,6 +133,12 @@ public final class Acknowledgements {
         /** Whether the replicas have what the client waits for. */
         boolean reached();
 
+        /** The end of the client's last write in the log. */
+        long offset();
+
+        /** Who must have this write. Goals with equal terms are reached in the order of their offsets. */
+        Object terms();
+
         /** Writes the reply, either because the goal is reached or because the time is over. */
         void answer(ReplyWriter reply);
 
@@ -157,6 +160,13 @@ public final class Acknowledgements {
             this.moves = moves;
         }
 
+        /** Does nothing while the wait is only beginning. */
+        void answer(Consumer<ReplyWriter> reply) {
+            if (client != null) {
+                client.answer(reply);
+            }
+        }
+
         @Override
         public byte @Nullable [] withdraw() {
             return client.claim() ? goal.request(timeoutMs) : null;
@@ -174,32 +184,21 @@ public final class Acknowledgements {
 
         @Override
         public void ended() {
-            forget(this);
+            waiting.remove(this);
         }
     }
 
     /** Replies to the client when its goal is reached or its time is over. Call this on its event loop, while its command runs. */
     public void await(ClientSession session, Goal goal, long timeoutMs) {
         Waiting added = new Waiting(goal, timeoutMs, session.standalone());
-        synchronized (this) {
-            waiting.add(added);
-            any = true;
-        }
+        waiting.add(added, goal.terms(), goal.offset());
         added.client = session.suspension().block(timeoutMs, added);
         // a replica may have acknowledged between the caller's check and the start of the wait
-        acknowledged();
+        if (goal.reached()) {
+            added.client.answer(goal::answer);
+        }
         asking.set(true);
         wake.run();
-    }
-
-    private synchronized void forget(Waiting gone) {
-        waiting.remove(gone);
-        any = !waiting.isEmpty();
-    }
-
-    /** A copy of the current waits. */
-    private synchronized List<Waiting> all() {
-        return waiting.stream().filter(each -> each.client != null).toList();
     }
 
     /** Puts a question to the replicas in front of the next bytes that they are sent, because replies wait for their answers. */
@@ -231,12 +230,8 @@ public final class Acknowledgements {
 
     /** A replica has acknowledged an offset, or more of the log is on the disk of this node. */
     public void acknowledged() {
-        if (any) {
-            for (Waiting each : all()) {
-                if (each.goal.reached()) {
-                    each.client.answer(each.goal::answer);
-                }
-            }
+        for (Waiting each : waiting.reached(wait -> wait.goal.reached())) {
+            each.answer(each.goal::answer);
         }
     }
 
@@ -255,6 +250,6 @@ public final class Acknowledgements {
     }
 
     private void refuse(Predicate<Waiting> which, String error) {
-        all().stream().filter(which).forEach(each -> each.client.answer(reply -> reply.error(error)));
+        waiting.all().stream().filter(which).forEach(each -> each.answer(reply -> reply.error(error)));
     }
 }

@@ -325,6 +325,11 @@ public final class ReplicaCommands {
         }
 
         @Override
+        public Object terms() {
+            return wanted;
+        }
+
+        @Override
         public void answer(ReplyWriter reply) {
             reply.integer(replicas.reached(offset));
         }
