@@ -16,6 +16,7 @@ final class ChangedKeys {
 
     /** The same map as that of {@link Indexes}. */
     private final Map<String, Index> indexes;
+    private final IndexesByPrefix byPrefix;
     private final Replacement replacement;
     /** The latest change last, and whether the key must be read in full. Otherwise, only numbers have changed. */
     private final LinkedHashMap<String, Boolean> notes = new LinkedHashMap<>();
@@ -25,8 +26,9 @@ final class ChangedKeys {
     /** Whether an index has taken a step for the first note, and needs more. */
     private boolean needsSteps;
 
-    ChangedKeys(Map<String, Index> indexes, Replacement replacement) {
+    ChangedKeys(Map<String, Index> indexes, IndexesByPrefix byPrefix, Replacement replacement) {
         this.indexes = indexes;
+        this.byPrefix = byPrefix;
         this.replacement = replacement;
     }
 
@@ -81,13 +83,14 @@ final class ChangedKeys {
 
     /** There are other indexes than before. */
     void indexesHaveChanged() {
+        byPrefix.indexesHaveChanged();
         appliedIndexes = 0;
     }
 
     /** Gives all indexes the numbers of a key without a note. Returns false if one of them has to read it in full. */
     boolean updateNumbers(String key, long nowMs) {
         MemorySegment bytes = bytes(key);
-        for (Index index : indexes.values()) {
+        for (Index index : byPrefix.candidates(key)) {
             if (index.covers(bytes, 0, key.length())) {
                 if (!index.updateNumbers(key, nowMs)) {
                     return false;
@@ -104,7 +107,7 @@ final class ChangedKeys {
         boolean inFull = notes.firstEntry().getValue();
         MemorySegment bytes = bytes(key);
         int number = 0;
-        for (Index index : indexes.values()) {
+        for (Index index : byPrefix.candidates(key)) {
             if (number >= appliedIndexes && index.covers(bytes, 0, key.length())) {
                 if ((inFull || !index.updateNumbers(key, nowMs)) && !index.updateInSteps(key, nowMs)) {
                     appliedIndexes = number;

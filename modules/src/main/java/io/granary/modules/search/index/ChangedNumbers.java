@@ -1,6 +1,5 @@
 package io.granary.modules.search.index;
 
-import java.util.Collection;
 import java.util.function.Consumer;
 
 /**
@@ -25,11 +24,12 @@ final class ChangedNumbers {
     }
 
     /** Removes all keys, and gives them to the caller in their order. */
-    void take(Collection<Index> indexes, Consumer<String> taker) {
+    void take(IndexesByPrefix indexes, Consumer<String> taker) {
         if (count == 0) {
             return;
         }
-        for (Index index : indexes) {
+        // Among many indexes, the keys of the others are not loaded ahead.
+        for (Index index : indexes.candidates(keys[0])) {
             touched += index.touch(keys, count);
         }
         int taken = count;

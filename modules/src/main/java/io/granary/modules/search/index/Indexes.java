@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -33,11 +34,13 @@ public final class Indexes implements KeyFollower {
 
     /** The notes that a writer applies beyond the limit, or while a search waits. It adds one. */
     private static final int APPLIED_BY_WRITER = 2;
+    /** The indexes that a writer checks for a sweep. The next writer goes on with the following ones. */
+    private static final int CHECKED_BY_WRITER = 4;
     /** The notes of one step: less than a millisecond for usual documents. */
     private static final int NOTES_OF_A_STEP = 32;
 
     private final IndexedKeys keys;
-    private final Map<String, Index> indexes = new TreeMap<>();
+    private final NavigableMap<String, Index> indexes = new TreeMap<>();
     private Map<String, String> aliases = Map.of();
     private volatile boolean haveTemporary;
     private boolean definitionsChanged = true;
@@ -45,7 +48,8 @@ public final class Indexes implements KeyFollower {
     private final FirstScans scans;
     private final Replacement replacement = new Replacement(indexes);
     private final Sweeps sweeps = new Sweeps(indexes);
-    private final ChangedKeys changes = new ChangedKeys(indexes, replacement);
+    private final IndexesByPrefix byPrefix = new IndexesByPrefix(indexes);
+    private final ChangedKeys changes = new ChangedKeys(indexes, byPrefix, replacement);
     private final ChangedNumbers numbers = new ChangedNumbers();
     private final LatestChange latest = new LatestChange();
     private boolean searchWaits;
@@ -170,7 +174,7 @@ public final class Indexes implements KeyFollower {
             definitionsChanged = true;
             return;
         }
-        for (Index index : indexes.values()) {
+        for (Index index : byPrefix.candidates(key, offset, length)) {
             if (index.covers(key, offset, length)) {
                 String name = IndexedKeys.name(key, offset, length);
                 if (latest.isOf(name)) {
@@ -195,7 +199,7 @@ public final class Indexes implements KeyFollower {
             changed(key, offset, length);
             return;
         }
-        for (Index index : indexes.values()) {
+        for (Index index : byPrefix.candidates(key, offset, length)) {
             if (index.covers(key, offset, length)) {
                 index.remove(name);
             }
@@ -237,7 +241,7 @@ public final class Indexes implements KeyFollower {
      * @param changing the key that a command is changing now; null if there is none. Its own change follows
      */
     private void takeNumbers(@Nullable String changing) {
-        numbers.take(indexes.values(), key -> {
+        numbers.take(byPrefix, key -> {
             // what is noted is read later anyway
             if (!key.equals(changing) && !changes.contains(key) && !changes.updateNumbers(key, nowMs)) {
                 note(key, false);
@@ -280,7 +284,7 @@ public final class Indexes implements KeyFollower {
         if (replacement.isTooLate()) {
             startOver();
         } else {
-            sweep();
+            sweep(index -> sweeps.isNeeded(index, nowMs), CHECKED_BY_WRITER);
         }
     }
 
@@ -383,7 +387,11 @@ public final class Indexes implements KeyFollower {
 
     /** @param needed whether to begin with an index */
     boolean sweep(Predicate<Index> needed) {
-        return scans.areDone() && !replacement.isRunning() && !changes.needSteps() && sweeps.step(needed, nowMs);
+        return sweep(needed, indexes.size());
+    }
+
+    private boolean sweep(Predicate<Index> needed, int checkedMax) {
+        return scans.areDone() && !replacement.isRunning() && !changes.needSteps() && sweeps.step(needed, checkedMax, nowMs);
     }
 
     // -- links of vectors in a file

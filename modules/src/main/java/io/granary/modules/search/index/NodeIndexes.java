@@ -2,6 +2,7 @@ package io.granary.modules.search.index;
 
 import io.granary.modules.search.schema.Definition;
 import io.granary.slots.Slot;
+import io.granary.slots.command.LiteralIndex;
 import io.granary.slots.keyspace.KeyEventListener;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
@@ -10,7 +11,6 @@ import io.granary.slots.keyspace.StripeLock;
 import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -54,7 +54,7 @@ public final class NodeIndexes implements AutoCloseable {
     /** What writers have changed since the latest search. From any thread. */
     private static final class Notes implements KeyEventListener {
 
-        private volatile List<MemorySegment> prefixes = List.of();
+        private volatile LiteralIndex<MemorySegment> prefixes = new LiteralIndex<>();
         private SequencedSet<String> changed = new LinkedHashSet<>();
         private long bytes;
         private BitSet emptied = new BitSet();
@@ -66,7 +66,7 @@ public final class NodeIndexes implements AutoCloseable {
             if (store.database() != DATABASE || "keymiss".equals(event)) {
                 return;
             }
-            for (MemorySegment prefix : prefixes) {
+            for (MemorySegment prefix : prefixes.candidates(key, offset, length)) {
                 long size = prefix.byteSize();
                 if (length >= size && MemorySegment.mismatch(key, offset, offset + size, prefix, 0, size) < 0) {
                     byte[] name = new byte[length];
@@ -193,12 +193,12 @@ public final class NodeIndexes implements AutoCloseable {
         boolean wasEmpty = catalog.indexes().isEmpty();
         catalog = latest;
         Map<String, Definition> definitions = latest.indexes();
-        List<MemorySegment> prefixes = new ArrayList<>();
-        for (Definition definition : definitions.values()) {
-            definition.prefixes().forEach(prefix -> prefixes.add(MemorySegment.ofArray(prefix.getBytes(StandardCharsets.ISO_8859_1))));
-        }
+        LiteralIndex<MemorySegment> prefixes = new LiteralIndex<>();
+        definitions.values().stream().flatMap(definition -> definition.prefixes().stream()).distinct()
+                .map(prefix -> prefix.getBytes(StandardCharsets.ISO_8859_1))
+                .forEach(prefix -> prefixes.add(MemorySegment.ofArray(prefix), List.of(prefix)));
         // writers first, because an index then reads the keys that are there already
-        notes.prefixes = List.copyOf(prefixes);
+        notes.prefixes = prefixes;
         if (wasEmpty && !definitions.isEmpty()) {
             keyspace.events().add(notes);
         } else if (!wasEmpty && definitions.isEmpty()) {

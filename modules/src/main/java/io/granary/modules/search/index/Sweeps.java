@@ -2,6 +2,7 @@ package io.granary.modules.search.index;
 
 import io.granary.modules.search.storage.Sweep;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -22,13 +23,15 @@ final class Sweeps {
     private static final int GONE_SHARE_OF_READ = 3;
 
     /** The same map as that of {@link Indexes}. */
-    private final Map<String, Index> indexes;
+    private final NavigableMap<String, Index> indexes;
+    /** The name of the index that was checked last. */
+    private String checked = "";
     private @Nullable Index index;
     private @Nullable Sweep sweep;
     /** Until when more evictions are expected. */
     private long fullUntilMs = -1;
 
-    Sweeps(Map<String, Index> indexes) {
+    Sweeps(NavigableMap<String, Index> indexes) {
         this.indexes = indexes;
     }
 
@@ -53,12 +56,13 @@ final class Sweeps {
      * Takes a step, if an index needs it. No key with long texts is being added. Returns whether there is more to do.
      *
      * @param needed whether to begin with an index
+     * @param checkedMax how many indexes to ask for that. They take turns
      */
-    boolean step(Predicate<Index> needed, long nowMs) {
+    boolean step(Predicate<Index> needed, int checkedMax, long nowMs) {
         Index present = index;
         Sweep steps = sweep;
         if (present == null || steps == null) {
-            return begin(needed, nowMs);
+            return begin(needed, checkedMax, nowMs);
         }
         // the words of a long text that was given up may be removed
         present.startAgain();
@@ -68,8 +72,12 @@ final class Sweeps {
         return true;
     }
 
-    private boolean begin(Predicate<Index> needed, long nowMs) {
-        for (Index each : indexes.values()) {
+    private boolean begin(Predicate<Index> needed, int checkedMax, long nowMs) {
+        for (int i = 0; i < Math.min(checkedMax, indexes.size()); i++) {
+            Map.Entry<String, Index> following = indexes.higherEntry(checked);
+            Map.Entry<String, Index> next = following != null ? following : indexes.firstEntry();
+            checked = next.getKey();
+            Index each = next.getValue();
             if (needed.test(each) && each.cursors().areClosed(nowMs)) {
                 Index same = each.again();
                 indexes.put(same.definition().name(), same);

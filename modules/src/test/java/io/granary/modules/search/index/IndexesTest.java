@@ -9,6 +9,7 @@ import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.InProcess;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -80,6 +81,28 @@ class IndexesTest {
         assertThat(ask("@t:{v" + (CHANGES - 1) + "}").items()).hasSize(KEYS - 2 + 1);
         assertThat(ask("words").items()).hasSize(KEYS - 1 + 1);
         assertThat(indexes().tidy()).isFalse();
+    }
+
+    @Test
+    void aWriteAsksFewOfManyIndexesAndReachesAllThatCoverItsKey() {
+        for (int tenant = 0; tenant < 100; tenant++) {
+            server.ask("FT.CREATE tenant" + tenant + " PREFIX 2 tenant:" + tenant + ": old:" + tenant + ": SCHEMA t TAG n NUMERIC");
+        }
+        server.ask("FT.SEARCH tenant17 *");
+        server.ask("HSET tenant:17:a t x n 1");
+        server.ask("FT.CREATE i SCHEMA t TAG n NUMERIC");
+        server.ask("FT.DROPINDEX tenant18");
+        assertThat(ask("\"@n:[1 1]\"").items()).extracting(Frame::text).containsExactly("1", "tenant:17:a");
+        server.ask("HSET old:17:b t x n 1");
+        server.ask("HSET tenant:18:c t x n 1");
+        server.ask("HSET tenant:17:a n 2");
+        assertThat(server.ask("FT.SEARCH tenant17 \"@n:[1 2]\" NOCONTENT SORTBY n").items()).extracting(Frame::text)
+                .containsExactly("2", "old:17:b", "tenant:17:a");
+        assertThat(ask("\"@n:[1 1]\"").items()).extracting(Frame::text).containsExactlyInAnyOrder("2", "old:17:b", "tenant:18:c");
+
+        Map<String, Index> byName = indexes().all().stream().collect(Collectors.toMap(index -> index.definition().name(), index -> index));
+        assertThat(new IndexesByPrefix(byName).candidates("tenant:17:a")).extracting(index -> index.definition().name())
+                .contains("i", "tenant17").hasSizeLessThan(8);
     }
 
     /** There is no idle time, and no search. */
