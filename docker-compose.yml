@@ -30,7 +30,7 @@ x-node: &node
     context: .
     args:
       BASE_IMAGE: ${BASE_IMAGE:-debian:bookworm-slim}
-  # A quarter of it is Java's heap at most; the data, which lie outside of the heap, get less than half.
+  # A node needs two and a half times its maxmemory, and 128 MB more.
   mem_limit: 640m
   restart: unless-stopped
   # Time to hand over to a replica and to save the data.

@@ -2,9 +2,9 @@
 
 # memory_of ROOT: sets memory to the megabytes that this process may use. That is the memory of the machine, or the lowest limit of the
 # control groups around the process, such as a container or a unit of systemd. ROOT is the folder with proc and sys.
-# memory.high counts as a limit, because above it the system slows the process down until it no longer answers. memory_high is set to it, or to 0.
+# Sets control_group to the folder of the group with this limit, or to nothing.
 memory_of() {
-    memory_high=0
+    control_group=
     if [ -r "$1/proc/meminfo" ]; then
         read -r _ kilobytes _ < "$1/proc/meminfo"
         memory=$((kilobytes / 1024))
@@ -14,9 +14,7 @@ memory_of() {
     [ -r "$1/proc/self/cgroup" ] || return 0
     while IFS=: read -r _ controllers group; do
         case ,$controllers, in
-            ,,) before=$memory
-                apply_limits "$1/sys/fs/cgroup" "$group" memory.high
-                [ "$memory" = "$before" ] || memory_high=$memory
+            ,,) apply_limits "$1/sys/fs/cgroup" "$group" memory.high
                 apply_limits "$1/sys/fs/cgroup" "$group" memory.max ;;
             *,memory,*) apply_limits "$1/sys/fs/cgroup/memory" "$group" memory.limit_in_bytes ;;
         esac
@@ -33,7 +31,7 @@ apply_limits() {
         [ ! -r "$1$rest/$3" ] || read -r limit < "$1$rest/$3" || :
         case $limit in
             ''|*[!0-9]*) ;;
-            *) [ $((limit / 1048576)) -ge "$memory" ] || memory=$((limit / 1048576)) ;;
+            *) [ $((limit / 1048576)) -ge "$memory" ] || { memory=$((limit / 1048576)); control_group=$1${rest%/}; } ;;
         esac
     done
 }

@@ -11,9 +11,10 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
+import io.granary.node.process.ProcessMemory;
 import java.util.concurrent.TimeUnit;
 
-/** The problems of the node's process: it is halted, paused or busy, or takes no more clients. */
+/** The problems of the node's process: it is halted, paused or busy, has too little memory, or takes no more clients. */
 final class ProcessProblems implements ProblemSource {
 
     private static final long FAULT_SHOWN_MS = TimeUnit.HOURS.toMillis(1);
@@ -45,9 +46,20 @@ final class ProcessProblems implements ProblemSource {
             report.add(Problem.of(ProblemCode.CLIENTS_FULL, Effect.AT_RISK,
                     "refuses new clients, because it has reached maxclients or its limit of open files"));
         }
+        memory(report);
         script(report);
         if (condition.paused()) {
             pauses(report);
+        }
+    }
+
+    private void memory(ProblemReport report) {
+        ProcessMemory.Usage usage = condition.processMemory().scarcity();
+        if (usage != null) {
+            String cause = usage.isExhausted() ? "may be killed by the system, because it has "
+                    : "had no memory for a client, a replica or a slot move in the last minute, and has ";
+            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, usage.isExhausted() ? Effect.AT_RISK : Effect.NONE, cause + usage.text())
+                    .fact("limit-bytes", usage.limitBytes()).fact("used-bytes", usage.usedBytes()));
         }
     }
 

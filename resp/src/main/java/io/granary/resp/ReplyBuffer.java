@@ -25,8 +25,8 @@ public final class ReplyBuffer implements AutoCloseable {
     /** The size of a chunk in bytes. A socket can accept this amount in one write without waste. */
     public static final int CHUNK_BYTES = 64 * 1024;
 
-    /** The watcher is asked each time that the buffer has grown by this amount. It may read a file of the system. */
-    private static final long WATCHED_BYTES = 8L << 20;
+    /** The watcher is asked each time that the buffer has grown by this amount. */
+    public static final long WATCHED_BYTES = 1 << 20;
 
     private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
     private static final ValueLayout.OfShort PAIR = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -47,7 +47,7 @@ public final class ReplyBuffer implements AutoCloseable {
         this.allocator = allocator;
     }
 
-    /** Sets what is told the size of a buffer that grows, some megabytes at a time. It may end the current reply with an exception. */
+    /** Sets what is told the size of a buffer that grows, a megabyte at a time. It may end the current reply with an exception. */
     public void watch(LongConsumer growth) {
         watcher = growth;
     }

@@ -252,6 +252,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         wake();
         if (aof != null && condition.replica()) {
             long waiting = aof.writer().unwrittenBytes();
+            // the writer may get on meanwhile, so the limit is well below the bytes that wait
             aof.limit(condition.processMemory().refusesChanges(waiting) ? waiting / 2 : settings.waitingBytesMax());
         }
         if (state.phase() == Phase.ENDING || state.enabled() != (aof != null)) {

@@ -11,8 +11,7 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Closes connections whose requests and replies take too much memory together: {@code maxmemory-clients}. Those with the largest buffers go
- * first. A client also goes if the process has no memory for its request or its replies. The primary, replicas and clients with
- * CLIENT NO-EVICT stay.
+ * first. They also go if the process has no memory for them. The primary, replicas and clients with CLIENT NO-EVICT stay.
  */
 final class ClientEviction {
 
@@ -41,29 +40,40 @@ final class ClientEviction {
         return session.follower() != null || session.ofPrimary() || session.profile().noEvict() || session.closing();
     }
 
-    /**
-     * Whether a client has to go because its own buffers exceed the limit for all clients, or the memory of the process. The caller closes
-     * the connection.
-     */
-    boolean evicts(ClientSession session, long bytes, NodeLog log) {
-        // a request that runs has its memory already
-        int requestBytes = session.inputBytes();
-        if (requestBytes > 0 && !session.input().isRunning() && process.refusesRequest(requestBytes) && !stays(session)) {
-            tellOfProcess(session, "a request of at least " + requestBytes + " bytes", log);
-        } else if (process.refusesReplies(bytes) && !stays(session)) {
-            tellOfProcess(session, bytes + " waiting bytes", log);
-        } else if (bytes > bytesMax() && !stays(session)) {
-            tell(session, log);
-        } else {
+    /** Whether the process has no memory for a request or a transaction of which so many bytes have arrived. The caller refuses it. */
+    boolean refusesRequest(ClientSession session, long bytes, NodeLog log) {
+        if (!process.isLimited() || stays(session) || !process.refusesRequest(bytes)) {
             return false;
         }
+        log.warning("Refusing a request of at least " + bytes + " bytes, because " + process.shortage() + ": " + ClientText.of(session));
         return true;
     }
 
-    /** Closes connections until the others keep to the limit. From any thread. */
+    /** Whether a client has to go because its own buffers exceed the limit for all clients. The caller closes the connection. */
+    boolean evicts(ClientSession session, long bytes, NodeLog log) {
+        if (bytes <= bytesMax() || stays(session)) {
+            return false;
+        }
+        tell(session, log);
+        return true;
+    }
+
+    /** As {@link #evicts}, for replies. Their client also has to go if the process has no memory for them. */
+    boolean evictsForReplies(ClientSession session, long bytes, NodeLog log) {
+        if (bytes == 0 || stays(session)) {
+            return false;
+        }
+        if (process.refusesReplies(bytes)) {
+            tellOfProcess(session, bytes, log);
+            return true;
+        }
+        return evicts(session, bytes, log);
+    }
+
+    /** Closes connections until the others keep to the limit, and fit into the process. From any thread. */
     void evict(Collection<ClientSession> sessions, NodeLog log) {
-        long most = bytesMax();
-        if (most == NO_LIMIT) {
+        long configured = bytesMax();
+        if (configured == NO_LIMIT && !process.isLimited()) {
             return;
         }
         List<Candidate> candidates = new ArrayList<>();
@@ -75,12 +85,17 @@ final class ClientEviction {
                 sum += bytes;
             }
         }
+        long most = Math.min(configured, process.allowedForClients(sum));
         if (sum <= most) {
             return;
         }
         candidates.sort((one, other) -> Long.compare(other.bytes(), one.bytes()));
         for (Candidate candidate : candidates) {
-            tell(candidate.session(), log);
+            if (sum > configured) {
+                tell(candidate.session(), log);
+            } else {
+                tellOfProcess(candidate.session(), candidate.bytes(), log);
+            }
             candidate.session().close();
             sum -= candidate.bytes();
             if (sum <= most) {
@@ -94,9 +109,9 @@ final class ClientEviction {
         log.notice("Evicting client: " + ClientText.of(session));
     }
 
-    private void tellOfProcess(ClientSession session, String what, NodeLog log) {
+    private void tellOfProcess(ClientSession session, long bytes, NodeLog log) {
         evicted.increment();
-        log.warning("Closing a client with " + what + ", because " + process.shortage() + ": " + ClientText.of(session));
+        log.warning("Closing a client with buffers of " + bytes + " bytes, because " + process.shortage() + ": " + ClientText.of(session));
     }
 
     long count() {

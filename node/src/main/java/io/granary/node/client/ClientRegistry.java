@@ -5,6 +5,7 @@ import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Clock;
 import io.granary.resp.RequestLimits;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.Keyspace;
 import io.netty.util.concurrent.FastThreadLocal;
 import java.util.ArrayList;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /** All clients that are connected now, in the order of their ids, and the limits that hold for each of them. */
 public final class ClientRegistry {
+
+    public static final CommandException NO_MEMORY = new CommandException(
+            "OOM the request needs more memory than the container of this node has left. Give the node more memory, or lower maxmemory");
 
     private static final long REFUSAL_LASTS_MS = 10_000;
 
@@ -317,7 +321,12 @@ public final class ClientRegistry {
         return limits.eviction().evicts(session, bytes, log);
     }
 
-    /** Closes clients if the buffers of all take more memory than {@code maxmemory-clients}. Called regularly. */
+    /** Whether the process has no memory for a request or a transaction of so many bytes. The caller answers {@link #NO_MEMORY}. */
+    public boolean refusesRequest(ClientSession session, long bytes) {
+        return limits.eviction().refusesRequest(session, bytes, log);
+    }
+
+    /** Closes clients if the buffers of all take more memory than {@code maxmemory-clients} or the process allows. Called regularly. */
     public void evictClients() {
         limits.eviction().evict(sessions.values(), log);
     }
@@ -334,7 +343,7 @@ public final class ClientRegistry {
 
     /** Whether the client must be closed because it exceeds {@code client-output-buffer-limit} with so many waiting bytes. */
     boolean outputTooMuch(ClientSession session, long waiting) {
-        if (evicts(session, waiting)) {
+        if (limits.eviction().evictsForReplies(session, waiting, log)) {
             return true;
         }
         boolean tooMuch = session.output().exceeds(limits.output(session), waiting, clock.nanos());

@@ -8,6 +8,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.io.IOException;
 import java.util.Objects;
@@ -408,6 +409,13 @@ public final class ClientSession extends ClientState {
     public void closeAfterReply() {
         closing = true;
         closeAfterReply = true;
+    }
+
+    /** Answers the request that is still arriving with an error, and ends the session. All earlier requests are answered. */
+    void refuseUnfinished(String error) {
+        ChannelPipeline pipeline = context().pipeline();
+        detach();
+        pipeline.addLast(new RefusedRequest(error));
     }
 
     public boolean closing() {

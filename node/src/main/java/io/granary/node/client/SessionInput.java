@@ -64,6 +64,8 @@ final class SessionInput {
             releaseIfClosing();
         } else if (session.registry().evicts(session, bytes)) {
             session.close();
+        } else if (expectsMuch() && session.registry().refusesRequest(session, bytes)) {
+            session.refuseUnfinished(ClientRegistry.NO_MEMORY.text());
         } else {
             if (!waiting.takeBack(read)) {
                 waiting.append(buffers.segmentOf(read), 0, length);

@@ -2,6 +2,7 @@ package io.granary.node.condition;
 
 import io.granary.node.config.LongSetting;
 import io.granary.node.log.NodeLog;
+import io.granary.node.system.ControlGroup;
 import io.granary.node.system.Machine;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +26,8 @@ public final class MemoryAdvice {
     }
 
     private static void give(LongSetting limit, NodeLog log) {
-        String advice = limit.value() == 0 ? null : of(limit.value(), Machine.memoryBytes());
+        // an operator who has limited the process expects that it keeps to the limit
+        String advice = limit.value() == 0 && ControlGroup.ofThisProcess() == null ? null : of(limit.value(), Machine.memoryBytes());
         if (advice != null) {
             log.warning(advice);
         }
@@ -34,12 +36,15 @@ public final class MemoryAdvice {
     /** The warning, or null if everything fits. Both arguments are in bytes. */
     static @Nullable String of(long limit, long machine) {
         long fitting = (long) ((machine - JVM_BYTES) / DATA_FACTOR);
-        if (limit <= fitting) {
+        if (limit != 0 && limit <= fitting) {
             return null;
         }
-        return "maxmemory does not fit: it is " + limit / MEGABYTE + " MB, but there are only " + machine / MEGABYTE
-                + " MB. A node needs two and a half times its maxmemory, and 128 MB more. With less, it may drop replicas and clients, and "
-                + "the system may kill it during a full sync. "
-                + (fitting >= MEGABYTE ? "Set maxmemory to " + fitting / MEGABYTE + "mb or less." : "Give the node more memory.");
+        String rule = "A node needs two and a half times its maxmemory, and 128 MB more. ";
+        String remedy = fitting >= MEGABYTE ? "Set maxmemory to " + fitting / MEGABYTE + "mb or less." : "Give the node more memory.";
+        if (limit == 0) {
+            return "maxmemory is not set, so the system kills the node when its data outgrow " + machine / MEGABYTE + " MB. " + rule + remedy;
+        }
+        return "maxmemory does not fit: it is " + limit / MEGABYTE + " MB, but there are only " + machine / MEGABYTE + " MB. " + rule
+                + "With less, it may drop replicas and clients, and the system may kill it during a full sync. " + remedy;
     }
 }

@@ -12,6 +12,9 @@ import java.util.List;
 
 /** The directives about addresses, sockets, clients and the protocol. */
 final class NetworkDirectives {
+    private static final BufferDefaults BUFFERS = BufferDefaults.ofThisProcess();
+    private static final String IN_CONTAINER = " In a small container or unit, the default is a share of its memory.";
+
     static final List<Directive> TABLE = List.of(
             of("bind", new BindAddresses(), "* -::*", "The local addresses to listen on.").effective().ofNode(),
             port("port", 6379, "The TCP port for clients; 0 for none.").effective().ofNode(),
@@ -54,12 +57,11 @@ final class NetworkDirectives {
             number("max-new-tls-connections-per-cycle", 1, 1000, 1,
                     "The maximum number of TLS connections that an event loop accepts in one round."),
             number("socket-mark-id", 0, 0xffffffffL, 0, "A mark on the listening sockets for packet filters.").fixed(),
-            of("client-output-buffer-limit", new OutputBufferLimits(),
-                    "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60",
-                    "The maximum size of the replies that wait for a client. The node disconnects a client above this limit.")
-                    .effective(),
-            size("client-query-buffer-limit", 1 << 20, Long.MAX_VALUE, 1 << 30,
-                    "The maximum size of an unfinished request.").effective(),
+            of("client-output-buffer-limit", new OutputBufferLimits(), BUFFERS.output(),
+                    "The maximum size of the replies that wait for a client. The node disconnects a client above this limit."
+                            + IN_CONTAINER).effective(),
+            size("client-query-buffer-limit", 1 << 20, Long.MAX_VALUE, BUFFERS.queryBytes(),
+                    "The maximum size of an unfinished request." + IN_CONTAINER).effective(),
             size("proto-max-bulk-len", 1 << 20, Long.MAX_VALUE, 512 << 20,
                     "The maximum size of an argument or a value.").effective(),
             of("maxmemory-clients", WholeNumber.bytesOrPercent(100, Long.MAX_VALUE), "0",

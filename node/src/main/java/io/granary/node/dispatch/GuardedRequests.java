@@ -1,5 +1,6 @@
 package io.granary.node.dispatch;
 
+import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.ReplyMode;
 import io.granary.resp.ReplyBuffer;
@@ -100,6 +101,9 @@ final class GuardedRequests {
             return false;
         }
         // what remains is Verdict.Queue
+        if (!session.transaction().broken() && session.registry().refusesRequest(session, session.transaction().bytes())) {
+            return refusals.reject(session, unit, ClientRegistry.NO_MEMORY, false);
+        }
         if (!admission.queue(session, unit, reply)) {
             session.registry().inputTooLong(session);
             session.close();

@@ -1,5 +1,6 @@
 package io.granary.node.dispatch;
 
+import io.granary.resp.ReplyBuffer;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
@@ -13,6 +14,9 @@ import java.util.function.LongSupplier;
 final class LongReplies {
 
     static final String NO_MEMORY = "ERR the reply needs more memory than this server has left";
+
+    /** The available memory is measured only once for so many bytes, because that reads files of the system. */
+    private static final long MEASURED_BYTES = 8L << 20;
 
     private final LongSupplier availableBytes;
 
@@ -46,7 +50,7 @@ final class LongReplies {
         if (endsClient.test(bytes)) {
             throw new ReplyTooLongException("ERR the client is closed");
         }
-        if (bytes > availableBytes.getAsLong()) {
+        if (bytes % MEASURED_BYTES < ReplyBuffer.WATCHED_BYTES && bytes > availableBytes.getAsLong()) {
             throw new ReplyTooLongException(NO_MEMORY);
         }
     }

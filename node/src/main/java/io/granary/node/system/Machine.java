@@ -13,9 +13,6 @@ public final class Machine {
     private static final Path MEMORY = Path.of("/proc/meminfo");
     private static final Path STAT = Path.of("/proc/self/stat");
 
-    /** The JVM does not know {@code memory.high} of control groups, so {@code granary-server} passes it; 0 for none. */
-    private static final String MEMORY_HIGH_MB = "granary.memory-high-mb";
-
     /** Clock ticks a second in /proc: fixed at 100 for programs on Linux, whatever the kernel's own rate. */
     private static final double TICKS_PER_SECOND = 100;
 
@@ -26,27 +23,23 @@ public final class Machine {
 
     /** The memory of the machine, or the limit of the control groups around the process, in bytes. */
     public static long memoryBytes() {
-        long high = Long.getLong(MEMORY_HIGH_MB, 0) << 20;
-        long total = system().getTotalMemorySize();
-        return high > 0 ? Math.min(high, total) : total;
+        // the JVM does not know memory.high
+        ControlGroup group = ControlGroup.ofThisProcess();
+        return Math.min(system().getTotalMemorySize(), group == null ? Long.MAX_VALUE : group.limitBytes());
     }
 
-    /** Whether {@code granary-server} has started this process, so that it contains nothing but a node. */
-    public static boolean isServer() {
-        return System.getProperty(MEMORY_HIGH_MB) != null;
-    }
-
-    /**
-     * Memory that this process can still take without swapping, in bytes. A container contains little else than this process. Where the
-     * system does not tell, this is half of the memory.
-     */
+    /** Memory that this process can still take without swapping, in bytes. Where the system does not tell, this is half of the memory. */
     public static long availableBytes() {
         long left = figure(MEMORY, "MemAvailable:");
         if (left == 0) {
             return memoryBytes() / 2;
         }
         long limit = memoryBytes();
-        return limit < figure(MEMORY, "MemTotal:") ? Math.min(left, Math.max(0, limit - residentBytes())) : left;
+        if (limit >= figure(MEMORY, "MemTotal:")) {
+            return left;
+        }
+        ControlGroup group = ControlGroup.ofThisProcess();
+        return Math.clamp(limit - (group == null ? residentBytes() : group.usedBytes(residentBytes())), 0, left);
     }
 
     /** Memory of this process that is in RAM, in bytes; 0 where the system does not tell. */

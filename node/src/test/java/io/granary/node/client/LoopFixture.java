@@ -88,6 +88,10 @@ final class LoopFixture implements AutoCloseable {
     final Shutdown shutdown = new Shutdown();
     final ByteArrayOutputStream log = new ByteArrayOutputStream();
     final Faults faults = new Faults(NodeLog.open(configuration, log), Clock.SYSTEM, shutdown, condition::halt);
+    /** The limit of the node's container, and what the node has of it. */
+    volatile long limitBytes = 1L << 40;
+    volatile long usedBytes;
+    final ProcessMemory processMemory = new ProcessMemory(() -> limitBytes, () -> usedBytes, () -> { }, Clock.SYSTEM);
     final ClientRegistry registry;
     final CommandTable<NodeCall> table;
     final Statistics statistics;
@@ -136,7 +140,7 @@ final class LoopFixture implements AutoCloseable {
         UnitLog units = unitLog.apply(keyspace);
         Users users = new Users(this::table, () -> false, new AclLog(() -> 128));
         registry = new ClientRegistry(
-                new ClientLimits(configuration, ProcessMemory.unlimited()), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
+                new ClientLimits(configuration, processMemory), users, keyspace, Clock.SYSTEM, faults, NodeLog.silent());
         PauseBarrier barrier = new PauseBarrier(keyspace);
         BusyScripts busyScripts = new BusyScripts(condition, keyspace);
         List<List<? extends Command<? super NodeCall>>> families = new ArrayList<>(DataCommands.FAMILIES);

@@ -48,15 +48,48 @@ class ProcessMemoryTest {
     }
 
     @Test
-    void aRequestNeedsTwiceItsSizeAndAReplyNothingMore() {
+    void aRequestNeedsThreeTimesItsSizeAndAReplyNothingMore() {
         resident = 200 * MB;
-        assertThat(memory.refusesRequest(20 * MB)).isFalse();
-        assertThat(memory.refusesRequest(21 * MB)).isTrue();
+        assertThat(memory.refusesRequest(13 * MB)).isFalse();
+        assertThat(memory.refusesRequest(14 * MB)).isTrue();
         assertThat(memory.refusesReplies(100 * MB)).isFalse();
 
         resident = 241 * MB;
         nowMs += 10;
         assertThat(memory.refusesReplies(MB)).isTrue();
+    }
+
+    @Test
+    void clientsTogetherKeepAsMuchAsIsFreeIfLittleIsFree() {
+        resident = 208 * MB;
+        assertThat(memory.allowedForClients(1000 * MB)).isEqualTo(1000 * MB);
+
+        resident = 230 * MB;
+        nowMs += 10;
+        assertThat(memory.allowedForClients(10 * MB)).isEqualTo(10 * MB);
+        assertThat(memory.allowedForClients(30 * MB)).isEqualTo(20 * MB);
+        assertThat(memory.allowedForClients(100 * MB)).isEqualTo(78 * MB);
+
+        resident = 255 * MB;
+        assertThat(memory.allowedForClients(20 * MB)).isEqualTo(8 * MB);
+    }
+
+    @Test
+    void aRefusalShowsForAMinuteAndAFullProcessUntilItHasRoomAgain() {
+        resident = 200 * MB;
+        assertThat(memory.scarcity()).isNull();
+        assertThat(memory.refusesRequest(50 * MB)).isTrue();
+        nowMs += 59_000;
+        assertThat(memory.scarcity()).returns(false, ProcessMemory.Usage::isExhausted);
+        nowMs += 1000;
+        assertThat(memory.scarcity()).isNull();
+
+        resident = 241 * MB;
+        nowMs += 5000;
+        assertThat(memory.scarcity()).returns(true, ProcessMemory.Usage::isExhausted);
+        resident = 200 * MB;
+        nowMs += 1;
+        assertThat(memory.scarcity()).isNull();
     }
 
     @Test
@@ -72,7 +105,12 @@ class ProcessMemoryTest {
     void memoryOfFreedBuffersCausesNoRefusal() {
         resident = 250 * MB;
         kept = 50 * MB;
-        assertThat(memory.refusesRequest(20 * MB)).isFalse();
+        assertThat(memory.refusesRequest(10 * MB)).isFalse();
+
+        resident = 250 * MB;
+        kept = 50 * MB;
+        nowMs += 10;
+        assertThat(memory.refusesRequest(10 * MB)).as("soon after a release").isFalse();
     }
 
     @Test

@@ -31,10 +31,12 @@ class HeapSizeTest {
         write(root.resolve("proc/meminfo"), "MemTotal:       " + (machineGb << 20) + " kB\nMemFree:        1 kB");
         write(root.resolve("proc/self/cgroup"), "9:name=systemd:/\n" + group);
         write(root.resolve("sys/fs/cgroup").resolve(file), limit);
-        Process shell = new ProcessBuilder("sh", "-euc", ". ../bin/memory.sh; memory_of \"$0\"; heap_of 1; echo $memory_high", root.toString())
-                .redirectErrorStream(true).start();
+        Process shell = new ProcessBuilder("sh", "-euc", ". ../bin/memory.sh; memory_of \"$0\"; heap_of 1; echo \"$control_group\"",
+                root.toString()).redirectErrorStream(true).start();
+        boolean limited = limit.matches("[0-9]+") && Long.parseLong(limit) >> 30 < machineGb;
+        String limitingGroup = limited ? String.valueOf(root.resolve("sys/fs/cgroup").resolve(file).getParent()) : "";
         assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8)).as(place)
-                .isEqualTo(heapMb + "\n" + (file.endsWith("memory.high") ? Long.parseLong(limit) >> 20 : 0) + "\n");
+                .isEqualTo(heapMb + "\n" + limitingGroup + "\n");
     }
 
     private static void write(Path file, String text) throws IOException {

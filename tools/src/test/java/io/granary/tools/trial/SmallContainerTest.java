@@ -1,15 +1,16 @@
 package io.granary.tools.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Connection;
+import io.granary.tools.client.ErrorReply;
 import io.granary.tools.docs.TestDistribution;
 import io.granary.tools.granary.Run;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
@@ -17,20 +18,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Caches of 50 MB in processes of 256 MB, as the manual sizes them. The nodes are told this limit as their launcher tells them that of a
- * control group. The test compares it with the largest size that each process has had.
- */
-@Tag("soak")
+/** Full caches of 50 MB in control groups of 256 MB, as the manual sizes them. No node is killed, and no acknowledged write is lost. */
 class SmallContainerTest {
 
     /** Two of the three primaries are a majority while the target of a move hangs. */
@@ -40,13 +40,29 @@ class SmallContainerTest {
     private static final int CLIENTS = 150;
     private static final int TIMEOUT_MS = 60_000;
     private static final int VALUES_IN_A_MB = 50;
+    /** Only keys with an expiry are evicted. */
+    private static final int CACHE_SECONDS = 3600;
 
     private final byte[] value = new byte[MB / VALUES_IN_A_MB];
     private final List<Socket> clients = new ArrayList<>();
     @TempDir
     private Path folder;
+    private LimitedGroups groups;
     private TrialCluster cluster;
+    private TrialNode primary;
+    private TrialNode other;
+    /** The tag of a slot that stays with {@link #primary}, and of one that moves. */
+    private String staying;
+    private String moving;
     private int keys;
+    /** The acknowledged members of the set {@link #staying}, which is never evicted. */
+    private final List<String> acknowledged = new ArrayList<>();
+
+    @BeforeEach
+    void prepare() {
+        groups = new LimitedGroups(folder, (long) LIMIT_MB * MB);
+        new Random(1).nextBytes(value);
+    }
 
     @AfterEach
     void stop() throws IOException {
@@ -54,67 +70,125 @@ class SmallContainerTest {
         if (cluster != null) {
             cluster.close();
         }
+        groups.close();
     }
 
     @Test
-    void noNodeOutgrowsItsLimit() throws Exception {
-        Program granary = new Program("granary", List.of(
-                "env", "JAVA25_HOME=" + System.getProperty("java.home"), "GRANARY_HEAP=" + LIMIT_MB / 4 + "m",
-                "JAVA_OPTS=-Dgranary.memory-high-mb=" + LIMIT_MB, TestDistribution.built().resolve("bin/granary-server").toString()));
-        cluster = TrialCluster.start(Collections.nCopies(NODES, granary), NodePorts.next(NODES), folder, TIMEOUT_MS,
-                "--maxmemory", "50mb", "--maxmemory-policy", "allkeys-lru");
-        cluster.awaitSettled();
-        new Random(1).nextBytes(value);
-        TrialNode first = cluster.primaries().getFirst();
-        TrialNode primary = cluster.primaries().getLast();
-        String tag = TrialCluster.tagOf(first);
+    @Tag("system")
+    void noNodeOutgrowsItsControlGroup() throws Exception {
+        play(groups::real);
+    }
 
-        write(first, tag, 40);
-        Run.expecting(0, "reshard", first.address().toString(), "--ranges", slot(tag), "--to", primary.address().toString(), "--yes");
-        write(primary, tag, 30);
-        Run.expecting(0, "backup", first.address().toString(), folder.resolve("backup").toString());
-        aReplicaHangs(primary, tag);
-        theTargetOfAMoveHangs(primary, first, tag);
-        clientsSendLargeValues(primary, tag);
-        clientsDoNotReadLargeValues(primary, tag);
+    @Test
+    @Tag("soak")
+    void noNodeOutgrowsMemoryHigh() throws Exception {
+        play(groups::imitated);
+    }
 
-        assertThat(primary.ask("SET", tag, new byte[4 * MB])).as("the node has its memory back").isEqualTo("OK");
-        cluster.awaitSettled();
+    private void play(Callable<List<String>> limited) throws Exception {
+        start(limited);
+        assertThat(primary.call("CONFIG", "GET", "client-output-buffer-limit").items().getLast().text()).contains("slave " + 64 * MB + " ");
+        write(other, moving, 40);
+        Run.expecting(0, "reshard", other.address().toString(), "--ranges", slot(moving), "--to", primary.address().toString(), "--yes");
+        write(primary, moving, 30);
+        assertThat(primary.info("stats").number("evicted_keys")).isPositive();
+        Run.expecting(0, "backup", other.address().toString(), folder.resolve("backup").toString());
+        primary.ask("SET", staying + "large", new byte[6 * MB]);
+
+        primary.ask("CONFIG", "SET", "client-output-buffer-limit", "replica 1gb 0 0");
+        aReplicaHangs();
+        assertThat(Files.readString(primary.log())).contains("Disconnecting replica", "of the 256.00M that it may use");
+        assertThat(primary.call("PROBLEMS").items()).extracting(problem -> problem.items().get(1).text()).contains("memory-scarce");
+        theTargetOfAMoveHangs();
+
+        // the buffers of clients count towards maxmemory, so they would empty the cache
+        primary.ask("CONFIG", "SET", "maxmemory-policy", "noeviction");
+        aRequestIsTooLarge();
+        clientsSendLargeValues();
+        clientsDoNotReadLargeValues();
+        primary.ask("CONFIG", "SET", "maxmemory-policy", "volatile-lru");
+        allAtOnce();
+
+        awaitReplica();
+        requireAcknowledgedWrites();
+        await("the node has its memory back").atMost(Duration.ofMillis(TIMEOUT_MS)).ignoreException(ErrorReply.class)
+                .until(() -> primary.ask("SET", staying + "large", new byte[4 * MB]).equals("OK"));
         for (TrialNode node : cluster.nodes()) {
+            assertThat(node.isRunning()).as(node.lastWords()).isTrue();
             System.out.println(node + " has had " + peakMb(node) + " MB");
             assertThat(peakMb(node)).as(node.toString()).isLessThanOrEqualTo(LIMIT_MB);
         }
     }
 
-    private void aReplicaHangs(TrialNode primary, String tag) throws Exception {
-        TrialNode replica = cluster.replicaOf(primary);
-        replica.pause();
-        writeUntil(primary, tag, () -> primary.info("replication").number("connected_slaves") == 0);
-        assertThat(Files.readString(primary.log())).contains("Disconnecting replica", "of the 256.00M that it may use");
-        replica.resume();
+    private void start(Callable<List<String>> limited) throws Exception {
+        List<Program> programs = new ArrayList<>();
+        for (int i = 0; i < NODES; i++) {
+            List<String> words = new ArrayList<>(limited.call());
+            words.addAll(List.of(
+                    "env", "JAVA25_HOME=" + System.getProperty("java.home"), TestDistribution.built().resolve("bin/granary-server").toString()));
+            programs.add(new Program("granary", words));
+        }
+        cluster = TrialCluster.start(programs, NodePorts.next(NODES), folder, TIMEOUT_MS,
+                "--maxmemory", "50mb", "--maxmemory-policy", "volatile-lru", "--io-threads", "4");
         cluster.awaitSettled();
-        assertThat(primary.info("stats").number("sync_full")).isGreaterThan(1);
+        other = cluster.primaries().getFirst();
+        primary = cluster.primaries().getLast();
+        moving = TrialCluster.tagOf(other);
+        staying = TrialCluster.tagOf(primary);
     }
 
-    private void theTargetOfAMoveHangs(TrialNode source, TrialNode target, String tag) throws Exception {
-        String id = target.ask("CLUSTER", "MYID");
-        long before = target.info("memory").number("used_memory_dataset");
-        source.ask("CONFIG", "SET", "rdb-key-save-delay", 2000);
-        source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot(tag), slot(tag), "NODE", id);
-        await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> target.info("memory").number("used_memory_dataset") > before + MB);
-        target.pause();
-        write(source, tag, LIMIT_MB / 2);
-        target.resume();
-        // the source frees the changes at once, but ends the move only when its write to the target returns
-        await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> source.info("migrations").number("slot_migrations_remembered_failed") > 0);
-        source.ask("CONFIG", "SET", "rdb-key-save-delay", 0);
-        assertThat(Files.readString(source.log())).contains("no more changes can wait for the target");
+    private void aReplicaHangs() throws IOException {
+        TrialNode replica = cluster.replicaOf(primary);
+        long fullSyncs = primary.info("stats").number("sync_full");
+        replica.pause();
+        for (int mb = 0; primary.info("replication").number("connected_slaves") > 0; mb += 4) {
+            assertThat(mb).as("MB that were written").isLessThan(LIMIT_MB);
+            write(primary, moving, 4);
+            assertThat(primary.ask("SADD", staying, keys)).isEqualTo("1");
+            acknowledged.add(Integer.toString(keys));
+        }
+        replica.resume();
+        awaitUntil(() -> primary.info("stats").number("sync_full") > fullSyncs);
+        awaitReplica();
+    }
+
+    private void awaitReplica() throws IOException {
         cluster.awaitSettled();
+        TrialNode replica = cluster.replicaOf(primary);
+        long offset = primary.info("replication").number("master_repl_offset");
+        awaitUntil(() -> replica.info("replication").number("slave_repl_offset") >= offset);
+    }
+
+    private void theTargetOfAMoveHangs() throws IOException {
+        long before = other.info("memory").number("used_memory_dataset");
+        primary.ask("CONFIG", "SET", "rdb-key-save-delay", 2000);
+        beginMove();
+        awaitUntil(() -> other.info("memory").number("used_memory_dataset") > before + MB);
+        other.pause();
+        write(primary, moving, LIMIT_MB / 2);
+        other.resume();
+        // the source frees the changes at once, but ends the move only when its write to the target returns
+        awaitUntil(() -> primary.info("migrations").number("slot_migrations_remembered_failed") > 0);
+        primary.ask("CONFIG", "SET", "rdb-key-save-delay", 0);
+        assertThat(Files.readString(primary.log())).contains("no more changes can wait for the target");
+        cluster.awaitSettled();
+    }
+
+    private void beginMove() throws IOException {
+        primary.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot(moving), slot(moving), "NODE", other.ask("CLUSTER", "MYID"));
+    }
+
+    /** The client reads only when it has sent the whole request. */
+    private void aRequestIsTooLarge() {
+        assertThatThrownBy(() -> primary.ask("SET", staying + "large", new byte[LIMIT_MB / 5 * MB]))
+                .hasMessageStartingWith("OOM the request needs more memory than the container");
     }
 
     /** All requests are under way at the same time. */
-    private void clientsSendLargeValues(TrialNode node, String tag) throws IOException {
-        connectClients(node, "*3\r\n$3\r\nSET\r\n$" + tag.length() + "\r\n" + tag + "\r\n$" + 4 * MB + "\r\n");
+    private void clientsSendLargeValues() throws IOException {
+        String key = staying + "large";
+        int logged = Files.readString(primary.log()).length();
+        connectClients("*3\r\n$3\r\nSET\r\n$" + key.length() + "\r\n" + key + "\r\n$" + 4 * MB + "\r\n");
         byte[] piece = new byte[MB / 4];
         for (int round = 0; round < 12; round++) {
             for (Socket client : clients) {
@@ -125,29 +199,76 @@ class SmallContainerTest {
                 }
             }
         }
-        assertThat(clients).as("the node closes only as many as it must").anyMatch(client -> !client.isClosed());
-        assertThat(Files.readString(node.log())).contains("Closing a client with a request of at least");
+        assertThat(Files.readString(primary.log()).substring(logged)).containsAnyOf("Refusing a request", "Closing a client with buffers");
         closeClients();
-        await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> node.info("clients").number("connected_clients") < 5);
+        awaitUntil(() -> primary.info("clients").number("connected_clients") < 5);
     }
 
-    private void clientsDoNotReadLargeValues(TrialNode node, String tag) throws IOException {
-        node.ask("SET", tag, new byte[8 * MB]);
-        // a cache would evict the value, because the replies count towards maxmemory
-        node.ask("CONFIG", "SET", "maxmemory-policy", "noeviction");
-        connectClients(node, "GET " + tag + "\r\n");
-        await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> node.info("stats").number("keyspace_hits") >= CLIENTS);
-        assertThat(Files.readString(node.log())).contains("waiting bytes, because");
+    private void clientsDoNotReadLargeValues() throws IOException {
+        primary.ask("CONFIG", "RESETSTAT");
+        connectClients("GET " + staying + "large\r\n");
+        awaitUntil(() -> primary.info("stats").number("keyspace_hits") >= CLIENTS);
+        assertThat(primary.info("stats").number("evicted_clients")).isBetween(1L, CLIENTS - 1L);
         closeClients();
-        await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> node.info("clients").number("connected_clients") < 5);
-        node.ask("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+        awaitUntil(() -> primary.info("clients").number("connected_clients") < 5);
     }
 
-    private void connectClients(TrialNode node, String firstBytes) throws IOException {
+    /** Any of these may be refused. But no node may end, and an acknowledged write must stay. */
+    private void allAtOnce() throws Exception {
+        write(primary, moving, 30);
+        TrialNode replica = cluster.replicaOf(primary);
+        replica.pause();
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            List<Future<List<String>>> writers = new ArrayList<>();
+            beginMove();
+            Future<?> backup = threads.submit(() -> Run.of("backup", other.address().toString(), folder.resolve("busy").toString()));
+            byte[] large = new byte[MB];
+            for (int i = 0; i < CLIENTS; i++) {
+                String name = "client" + i;
+                writers.add(threads.submit(() -> writeAndRead(name, large)));
+            }
+            writers.getLast().get();
+            replica.resume();
+            int before = acknowledged.size();
+            for (Future<List<String>> writer : writers) {
+                acknowledged.addAll(writer.get());
+            }
+            assertThat(acknowledged).as("some clients are served").hasSizeGreaterThan(before);
+            backup.get();
+        }
+    }
+
+    /** Returns the members that the node has acknowledged. */
+    private List<String> writeAndRead(String name, byte[] large) {
+        List<String> members = new ArrayList<>();
+        for (int round = 0; round < 3; round++) {
+            try (Connection connection = Connection.open(primary.address(), TIMEOUT_MS)) {
+                connection.text("SET", staying + name, large, "EX", CACHE_SECONDS);
+                connection.text("SADD", staying, name + ":" + round);
+                members.add(name + ":" + round);
+                connection.call("GET", staying + name);
+            } catch (IOException _) {
+                // refused, or closed
+            }
+        }
+        return members;
+    }
+
+    private void requireAcknowledgedWrites() throws IOException {
+        for (TrialNode node : List.of(primary, cluster.replicaOf(primary))) {
+            try (Connection connection = node.connect()) {
+                connection.text("READONLY");
+                for (String member : acknowledged) {
+                    assertThat(connection.text("SISMEMBER", staying, member)).as(member + " on " + node).isEqualTo("1");
+                }
+            }
+        }
+    }
+
+    private void connectClients(String firstBytes) throws IOException {
         for (int i = 0; i < CLIENTS; i++) {
-            clients.add(new Socket(node.address().host(), node.address().port()));
-            OutputStream out = clients.getLast().getOutputStream();
-            out.write(firstBytes.getBytes(StandardCharsets.US_ASCII));
+            clients.add(new Socket(primary.address().host(), primary.address().port()));
+            clients.getLast().getOutputStream().write(firstBytes.getBytes(StandardCharsets.US_ASCII));
         }
     }
 
@@ -158,19 +279,16 @@ class SmallContainerTest {
         clients.clear();
     }
 
-    private void writeUntil(TrialNode node, String tag, Callable<Boolean> done) throws Exception {
-        for (int mb = 0; !done.call(); mb += 4) {
-            assertThat(mb).as("MB that were written").isLessThan(2 * LIMIT_MB);
-            write(node, tag, 4);
-        }
-    }
-
     private void write(TrialNode node, String tag, int mb) throws IOException {
         try (Connection connection = Connection.open(node.address(), TIMEOUT_MS)) {
             for (int i = 0; i < mb * VALUES_IN_A_MB; i++) {
-                assertThat(connection.text("SET", tag + keys++, value)).isEqualTo("OK");
+                assertThat(connection.text("SET", tag + keys++, value, "EX", CACHE_SECONDS)).isEqualTo("OK");
             }
         }
+    }
+
+    private static void awaitUntil(Callable<Boolean> done) {
+        await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(done);
     }
 
     private static String slot(String tag) {

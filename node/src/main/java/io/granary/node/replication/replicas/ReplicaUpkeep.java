@@ -47,17 +47,28 @@ final class ReplicaUpkeep {
 
     /** There are new bytes to send. Any thread may call this that holds no lock. For {@code first} see {@link LogSender#wake}. */
     void wake(boolean first) {
-        OutputBufferLimits.Limit limit = settings.output();
+        long backlogBytes = settings.backlogBytes();
         for (ReplicaLink link : links.all()) {
-            long waiting = link.waitingBytes();
-            if (limit.hard() != 0 && waiting > limit.hard()) {
-                dropIfSlow(link, limit);
-            }
-            // the backlog is kept in any case
-            if (waiting > settings.backlogBytes() && !link.isGone() && memory.refusesChanges(waiting)) {
-                dropForMemory(link, waiting);
+            // the backlog is kept in any case, so no limit is below it
+            if (link.waitingBytes() > backlogBytes) {
+                limit(link);
             }
             link.wake(first);
+        }
+    }
+
+    private void limit(ReplicaLink link) {
+        OutputBufferLimits.Limit limit = settings.output();
+        long waiting = link.waitingBytes();
+        if (limit.hard() != 0 && waiting > limit.hard()) {
+            dropIfSlow(link, limit);
+        }
+        if (!link.isGone() && memory.refusesChanges(waiting) && link.drop()) {
+            // a higher limit would not help, so the problem replica-slow must not learn of these bytes
+            slow.dropped(link.name(), 0, clock.nanos());
+            counts.tooSlow();
+            log.warning("Disconnecting replica " + link.name() + " (" + link.phase().text() + "), for which " + waiting
+                    + " bytes wait, because " + memory.shortage());
         }
     }
 
@@ -72,15 +83,6 @@ final class ReplicaUpkeep {
         log.warning("Client " + link.text() + " scheduled to be closed ASAP for overcoming of output buffer limits. "
                 + link.waitingBytes() + " bytes wait for replica " + link.name() + " (" + link.phase().text()
                 + "); it may be up to " + slow.allowance(link.name()) + " times the limit behind when it comes back");
-    }
-
-    private void dropForMemory(ReplicaLink link, long waitingBytes) {
-        if (link.drop()) {
-            slow.dropped(link.name(), waitingBytes, clock.nanos());
-            counts.tooSlow();
-            log.warning("Disconnecting replica " + link.name() + " (" + link.phase().text() + "), for which " + waitingBytes
-                    + " bytes wait, because " + memory.shortage());
-        }
     }
 
     /** Called ten times a second, or once in an idle node, always on the same event loop. */

@@ -1,0 +1,41 @@
+package io.granary.node.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ControlGroupTest {
+
+    @TempDir
+    private Path folder;
+
+    @Test
+    void theLowestLimitCounts() throws IOException {
+        ControlGroup group = new ControlGroup(folder);
+        Files.writeString(folder.resolve("memory.max"), "max\n");
+        assertThat(group.limitBytes()).isEqualTo(Long.MAX_VALUE);
+        Files.writeString(folder.resolve("memory.high"), "3000\n");
+        assertThat(group.limitBytes()).isEqualTo(3000);
+        Files.writeString(folder.resolve("memory.max"), "2000\n");
+        assertThat(group.limitBytes()).isEqualTo(2000);
+    }
+
+    @Test
+    void socketsAndOtherProcessesCountButNotTheCacheOfFiles() throws IOException {
+        Files.writeString(folder.resolve("memory.stat"), "anon 500\nfile 9000\npagetables 1\nsock 20\nanon_thp 9000\n");
+        assertThat(new ControlGroup(folder).usedBytes(100)).isEqualTo(521);
+        assertThat(new ControlGroup(folder).usedBytes(600)).isEqualTo(621);
+    }
+
+    @Test
+    void theFirstVersionHasOtherNames() throws IOException {
+        Files.writeString(folder.resolve("memory.limit_in_bytes"), "2000\n");
+        Files.writeString(folder.resolve("memory.stat"), "cache 9000\nrss 300\ntotal_cache 9000\ntotal_rss 500\n");
+        assertThat(new ControlGroup(folder).limitBytes()).isEqualTo(2000);
+        assertThat(new ControlGroup(folder).usedBytes(100)).isEqualTo(500);
+    }
+}
