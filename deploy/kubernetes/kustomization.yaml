@@ -8,7 +8,7 @@ resources:
 # The name changes with the content, so that deploy/kubernetes/rollout restarts the pods after a change.
 configMapGenerator:
   - name: granary
-    files: [granary.conf, tls.conf]
+    files: [granary.conf, linearizable.conf, tls.conf]
 # The image that docker/build-image makes. newName and newTag name the one in your registry.
 images:
   - name: granary
