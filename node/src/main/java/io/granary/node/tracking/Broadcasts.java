@@ -5,6 +5,7 @@ import io.granary.slots.command.LiteralIndex;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -87,9 +88,10 @@ final class Broadcasts {
     private synchronized void tell() {
         ordered.set(false);
         long known = changes.get();
-        for (byte[] text : untold) {
+        for (Iterator<byte[]> texts = untold.iterator(); texts.hasNext(); ) {
+            byte[] text = texts.next();
             // A change that comes after this removal adds the prefix again.
-            untold.remove(text);
+            texts.remove();
             Prefix prefix = prefixes.get(text);
             if (prefix != null) {
                 prefix.tell();
