@@ -160,7 +160,7 @@ inline primary() {
 #endif
 
     /* the same majority has to answer each question twice */
-    :: d_step { IS_MAJORITY(confirmed, P) && !IS_CONFIRMED -> witnesses = confirmed; ask(stage) }
+    :: d_step { IS_MAJORITY(confirmed, P) && !IS_CONFIRMED -> witnesses = witnesses | confirmed; ask(stage) }
 
     :: d_step { stage == ALONE -> lacks = 1; wroteSince = named }
 

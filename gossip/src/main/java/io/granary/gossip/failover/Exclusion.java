@@ -35,7 +35,7 @@ final class Exclusion {
     /** Whether the write quorum waited for an exclusion at the last tick, and has not got it since. */
     private boolean wanted;
     /** The question whether the voters have stored {@code askedEpoch}; null if none is open. */
-    private @Nullable RepeatedConfirmation confirmation;
+    private @Nullable QuorumConfirmation confirmation;
     private long askedEpoch;
     private String refusal = "";
 
@@ -101,7 +101,7 @@ final class Exclusion {
             confirmation = null;
         } else if (confirmation == null || askedEpoch != me.configEpoch) {
             askedEpoch = me.configEpoch;
-            confirmation = new RepeatedConfirmation(state, messages, askedEpoch);
+            confirmation = new QuorumConfirmation(state, messages, askedEpoch);
             confirmation.ask();
         } else if (confirmation.step()) {
             wanted = false;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * A greater config epoch that this primary takes for itself, without an election, because it already owns what it claims.
  *
  * <p>A primary that has been replaced and does not know it must not do this: its old claims would beat its successor's, or
- * share an epoch with them. So it asks a majority first ({@link RepeatedConfirmation}) whether they have voted for another
+ * share an epoch with them. So it asks a majority first ({@link QuorumConfirmation}) whether they have voted for another
  * node in its place. A node that is elected later gets an even greater epoch. If the shard has replicas, the current epoch
  * is raised by one more than this primary takes, so that no replica takes the same.
  */
@@ -18,7 +18,7 @@ public final class HigherEpoch {
 
     private final ClusterState state;
     private final Messages messages;
-    private @Nullable RepeatedConfirmation confirmation;
+    private @Nullable QuorumConfirmation confirmation;
     private long reserved;
 
     /**
@@ -40,7 +40,7 @@ public final class HigherEpoch {
             state.currentEpoch = rivals ? reserved + 1 : reserved;
             state.changedDurably();
             contested = false;
-            confirmation = new RepeatedConfirmation(state, messages, state.currentEpoch);
+            confirmation = new QuorumConfirmation(state, messages, state.currentEpoch);
         }
         confirmation.ask();
     }

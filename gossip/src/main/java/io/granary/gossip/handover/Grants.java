@@ -160,7 +160,7 @@ public final class Grants {
         QuorumConfirmation confirmation = new QuorumConfirmation(state, messages, step.epoch() + 2);
         asking = new Asking(step, confirmation, grants, number, state.nowMs + patienceMs);
         state.handOver.granting = told();
-        confirmation.ask(voters());
+        confirmation.ask();
         // A replica that knows of the grant stays with this node, even if all slots go.
         confirmation.ask(state.nodes().stream().filter(node -> node.primary == state.myself).toList());
         return null;
@@ -184,10 +184,6 @@ public final class Grants {
         return step.epoch() <= me.configEpoch ? "epoch " + step.epoch() + " is not greater than " + me.configEpoch : null;
     }
 
-    private List<Node> voters() {
-        return state.nodes().stream().filter(Node::isVoter).toList();
-    }
-
     void answered(Node node, BusHeader pong) {
         if (asking != null) {
             asking.confirmation.answered(node, pong);
@@ -198,7 +194,7 @@ public final class Grants {
         if (asking != null && state.nowMs > asking.untilMs) {
             refuse(asking, "no majority of masters has answered");
         } else if (asking != null) {
-            asking.confirmation.ask(voters());
+            asking.confirmation.ask();
         }
     }
 
@@ -210,7 +206,7 @@ public final class Grants {
     }
 
     void step() {
-        if (asking != null && asking.number >= 0 && asking.confirmation.isGivenByMajority(voters())) {
+        if (asking != null && asking.number >= 0 && asking.confirmation.step()) {
             agreed(asking);
         }
         if (waiting >= 0 && state.out.isStored(generation)) {

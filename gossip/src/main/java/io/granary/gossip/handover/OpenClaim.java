@@ -186,7 +186,7 @@ final class OpenClaim {
                 && !UnresolvedElections.bars(me, me.configEpoch)
                 && !state.data.behind
                 && !unresolved.isOpenOver(rival)
-                && question.isGivenByMajority(voters());
+                && question.step(voters());
     }
 
     /** Ends the claim with any outcome. */

@@ -9,7 +9,6 @@ import io.granary.gossip.state.Node;
 import io.granary.slots.SlotSet;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -139,19 +138,15 @@ public final class UnconfirmedClaims {
             asked = new TreeSet<>(unconfirmed.keySet());
         }
         if (confirmation != null) {
-            confirmation.ask(voters());
+            confirmation.ask();
         }
     }
 
     /** To be called after every input. Removes the claims that a majority has confirmed. */
     public void step() {
-        if (confirmation != null && confirmation.isGivenByMajority(voters())) {
+        if (confirmation != null && confirmation.step()) {
             unconfirmed.keySet().removeAll(asked);
             confirmation = null;
         }
-    }
-
-    private List<Node> voters() {
-        return state.nodes().stream().filter(Node::isVoter).toList();
     }
 }

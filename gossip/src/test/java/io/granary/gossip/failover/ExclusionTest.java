@@ -50,6 +50,18 @@ final class ExclusionTest {
         assertThat(primary.outputs).contains(CONFIRMED);
     }
 
+    /** In a large cluster, the fastest majority is hardly ever the same twice in a row. */
+    @Test
+    void theTwoAnswersOfAVoterNeedNotFollowEachOther() {
+        start(4);
+        wantExclusion();
+
+        confirm(0, 1);
+        confirm(2, 3);
+        confirm(0, 3);
+        assertThat(primary.outputs).contains(CONFIRMED);
+    }
+
     @Test
     void aNodeOfAnEarlierReleasePreventsTheExclusionUntilItIsUpgraded() {
         start(2);
