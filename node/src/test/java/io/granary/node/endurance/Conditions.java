@@ -1,7 +1,6 @@
 package io.granary.node.endurance;
 
 import io.granary.node.endurance.feature.Feature;
-import io.granary.node.simulation.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -47,7 +46,7 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
     private static final List<Integer> TIMEOUTS_MS = List.of(1000, 1000, USUAL_TIMEOUT_MS);
     private static final String DATABASES = "--cluster-databases";
     private static final String EXCLUSION = "--cluster-replica-exclusion";
-    private static final int SEEDS_PER_EXCLUSION = 3;
+    private static final int PLAYS_PER_EXCLUSION = 3;
     private static final int PLAYS_PER_PLAIN = 3;
     private static final int PLAYS_PER_OPENING = 4;
 
@@ -71,7 +70,7 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
             directives.addAll(List.of(DATABASES, "2"));
         }
         // the other courses may lose a write that has only one copy
-        if (course == Course.WITH_FILES && Simulation.seed() % SEEDS_PER_EXCLUSION == 0) {
+        if (course == Course.WITH_FILES && random.nextInt(PLAYS_PER_EXCLUSION) == 0) {
             directives.addAll(List.of(EXCLUSION, "yes"));
         }
         int shards = any(SHARDS, random);

@@ -13,6 +13,7 @@ import static io.granary.node.endurance.Step.Kind.LONG_SILENCE;
 import static io.granary.node.endurance.Step.Kind.LOSSY_LINK;
 import static io.granary.node.endurance.Step.Kind.LOST_DATA;
 import static io.granary.node.endurance.Step.Kind.LOST_DISK;
+import static io.granary.node.endurance.Step.Kind.LOST_MACHINE;
 import static io.granary.node.endurance.Step.Kind.MOVE_SLOTS;
 import static io.granary.node.endurance.Step.Kind.MOVE_SLOTS_THERE_AND_BACK;
 import static io.granary.node.endurance.Step.Kind.NO_NEW_CONNECTIONS;
@@ -84,7 +85,7 @@ public enum Course {
     Set<Step.Kind> simulatedSteps() {
         Set<Step.Kind> all = steps();
         if (!isPlanned()) {
-            all.addAll(EnumSet.of(RESET, SLOW_LINK, LOSSY_LINK, SLOW_THREADS, NO_NEW_CONNECTIONS, SPLIT, LAG, FORCED_FAILOVER));
+            all.addAll(EnumSet.of(RESET, SLOW_LINK, LOSSY_LINK, SLOW_THREADS, NO_NEW_CONNECTIONS, SPLIT, LOST_MACHINE, LAG, FORCED_FAILOVER));
         }
         if (steps.contains(POWER_LOSS) && !hasDefaults()) {
             all.add(BLACKOUT);

@@ -67,7 +67,7 @@ final class Director {
     }
 
     private boolean isAlone(Step.Kind kind) {
-        return course == Course.WITH_DEFAULTS && kind.isFault();
+        return course == Course.WITH_DEFAULTS && kind.isFault() || kind == Step.Kind.LOST_MACHINE && cluster.conditions().excludesReplicas();
     }
 
     /** Waits for the moment of a simulated step, and returns its node. */
@@ -89,7 +89,7 @@ final class Director {
     private int withRoleFor(Step.Kind kind, int port) {
         List<Integer> shard = cluster.shards().ofNode(port);
         return shard.isEmpty() ? port : switch (kind) {
-            case MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK -> shard.getFirst();
+            case MOVE_SLOTS, MOVE_SLOTS_THERE_AND_BACK, LOST_MACHINE -> shard.getFirst();
             case FAILOVER, FORCED_FAILOVER, LAG -> port == shard.getFirst() ? shard.getLast() : port;
             default -> port;
         };
@@ -113,6 +113,7 @@ final class Director {
             case SHORT_SILENCE -> silences.during(port, step.silence(), () -> Pause.ms(random(nodeTimeoutMs / 2)));
             case LONG_SILENCE -> silences.untilReplaced(cluster.usedSlot(step), step.silence());
             case SPLIT -> silences.split(() -> Pause.ms(random(2 * nodeTimeoutMs)));
+            case LOST_MACHINE -> loseMachine(port);
             case LAG -> lag(port, step.silence());
             case FORCED_FAILOVER -> silences.force(port, step.silence());
             case REWRITE -> ask(port, "BGREWRITEAOF");
@@ -132,6 +133,16 @@ final class Director {
         });
     }
 
+    private void loseMachine(int port) {
+        LostMachine machine = new LostMachine(cluster, silences);
+        if (cluster.conditions().excludesReplicas()) {
+            turns.awaitEarlierOrders();
+            machine.untilAllShardsWrite(withRoleFor(Step.Kind.LOST_MACHINE, port));
+        } else {
+            machine.forAWhile(port);
+        }
+    }
+
     /**
      * A replica hears nothing from its primary for a while. Then the primary fails, with writes that this replica lacks. Another replica,
      * which has them, may be cut off: from all nodes, or from all but this replica, so that it can answer but not be elected.
@@ -146,7 +157,7 @@ final class Director {
             Pause.ms(random(nodeTimeoutMs / 2));
             List<Integer> siblings = shard.stream().filter(other -> other != primary && other != replica).toList();
             List<Integer> others = cluster.ports().stream().filter(other -> !siblings.contains(other)).toList();
-            List<Integer> unreachable = switch (random(3)) {
+            List<Integer> unreachable = switch (random(4)) {
                 case 0 -> List.of();
                 case 1 -> others;
                 default -> others.stream().filter(other -> other != replica).toList();

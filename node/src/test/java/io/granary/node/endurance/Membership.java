@@ -33,7 +33,7 @@ record Membership(TrialCluster cluster, Turns turns, SlotMoves moves) {
                 loseData(port);
                 return;
             }
-            awaitEarlierOrders();
+            turns.awaitEarlierOrders();
             if (step.kind() == Step.Kind.LOST_DISK) {
                 loseDisk(port);
             } else if (step.kind() == Step.Kind.LEAVE || cluster.spares().isEmpty()) {
@@ -49,15 +49,6 @@ record Membership(TrialCluster cluster, Turns turns, SlotMoves moves) {
         }
     }
 
-    /** Failovers and moves go on after their steps have ended. */
-    private void awaitEarlierOrders() {
-        FailoverOrders.awaitEnd();
-        if (!moves.awaitEnd()) {
-            throw new IllegalStateException("a slot move does not end" + cluster.health().views());
-        }
-        turns.awaitCalm();
-    }
-
     /** A primary first gives its slots to another one. The last primary stays. */
     private void leave(int port) {
         List<Integer> primaries = primariesWithSlots();
@@ -67,7 +58,7 @@ record Membership(TrialCluster cluster, Turns turns, SlotMoves moves) {
         if (primaries.contains(port)) {
             List<Integer> heirs = primaries.stream().filter(other -> other != port).toList();
             moves.all(cluster.node(port).view(), cluster.node(heirs.get(ThreadLocalRandom.current().nextInt(heirs.size()))).id().hex());
-            awaitEarlierOrders();
+            turns.awaitEarlierOrders();
         }
         // the move fails if the heir has too little memory
         if (!primariesWithSlots().contains(port) && cluster.node(port).view().replicasOf(cluster.node(port).id()).isEmpty()) {

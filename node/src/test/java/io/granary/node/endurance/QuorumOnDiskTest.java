@@ -119,6 +119,24 @@ class QuorumOnDiskTest {
         awaitCounted(primary, 2);
     }
 
+    /** The files of the new replica still have the data of its former shard, at a higher offset than the primary's. */
+    @Simulated
+    void aReplicaFromAnotherShardIsNotElectedWithItsOldFiles() {
+        EmbeddedNode added = node(16000, 1);
+        assertThat(TrialCluster.ask(node(16000, 0).port(), "SET", "{a}", "x".repeat(10_000))).isEqualTo("OK");
+        assertThat(TrialCluster.ask(replica.port(), "CLUSTER", "REPLICATE", node(16000, 0).id().hex())).isEqualTo("OK");
+        configure(added, "rdb-key-save-delay", "10000000");
+        assertThat(TrialCluster.ask(added.port(), "CLUSTER", "REPLICATE", primary.id().hex())).isEqualTo("OK");
+        await().until(() -> keysIn(added, 3300) == 1);
+        Pause.ms(2000);
+        List.of(primary, added).forEach(node -> machines.kill(node, disks.get(node.port()), false));
+
+        startAgain(added);
+        assertThat(keysIn(added, 15495)).isOne();
+        startAgain(primary);
+        assertThat(TrialCluster.ask(primary.port(), "GET", "{b}")).isEqualTo("0");
+    }
+
     @Simulated
     void aPlannedFailoverConfirmsNoWriteBeforeTheSuccessorHasItOnDisk() {
         disks.get(replica.port()).syncMs(SYNC_MS);
@@ -158,6 +176,17 @@ class QuorumOnDiskTest {
     private EmbeddedNode node(int slot, int rank) {
         int port = new Shards(cluster).ofSlot(slot).get(rank);
         return cluster.nodes().stream().filter(node -> node.port() == port).findFirst().orElseThrow();
+    }
+
+    /** Returns when the node has had the time for an election. */
+    private void startAgain(EmbeddedNode node) {
+        disks.get(node.port()).turnOn();
+        machines.start(node);
+        Pause.ms(5000);
+    }
+
+    private static int keysIn(EmbeddedNode node, int slot) {
+        return Integer.parseInt(TrialCluster.ask(node.port(), "CLUSTER", "COUNTKEYSINSLOT", Integer.toString(slot)));
     }
 
     private static void awaitCounted(EmbeddedNode primary, int replicas) {

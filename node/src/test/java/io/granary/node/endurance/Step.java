@@ -49,6 +49,8 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
         BLACKOUT(1),
         /** The network divides the nodes into two groups. */
         SPLIT(2),
+        /** A primary and a replica of another shard are cut off together. */
+        LOST_MACHINE(2),
         /** A replica falls behind, and then its primary fails. */
         LAG(3),
         /** A primary falls silent, and an operator does not wait for the node timeout. */

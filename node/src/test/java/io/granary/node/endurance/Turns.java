@@ -45,6 +45,15 @@ final class Turns {
         }
     }
 
+    /** For a step that is alone. Failovers and moves go on after their steps have ended. */
+    void awaitEarlierOrders() {
+        FailoverOrders.awaitEnd();
+        if (!new SlotMoves(cluster).awaitEnd()) {
+            throw new IllegalStateException("a slot move does not end" + cluster.health().views());
+        }
+        awaitCalm();
+    }
+
     /** Waits until no step is alone, or waits to be. */
     void awaitFree() {
         together(() -> { });

@@ -19,11 +19,6 @@ public interface Feature extends AutoCloseable {
         return false;
     }
 
-    /** Whether the promises also hold while a node of the last release belongs to the cluster. */
-    default boolean worksDuringUpgrades() {
-        return true;
-    }
-
     /** Whether the clients may be given another database than 0. */
     default boolean worksInAnyDatabase() {
         return false;

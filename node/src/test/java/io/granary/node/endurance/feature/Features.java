@@ -6,7 +6,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
@@ -20,6 +19,7 @@ public final class Features {
 
     private static final int FEW_MAX = 4;
     private static final int PLAYS_PER_FULL_CACHE = 3;
+    private static final int PLAYS_PER_MOVING_MEMORY = 4;
     private static final int PLAYS_PER_PLAIN_READS = 4;
 
     private Features() {}
@@ -39,7 +39,7 @@ public final class Features {
                 new Histories(true),
                 new MemoryGroups(),
                 new MigratedKeys(),
-                new MovingMemory(),
+                new MovingMemory(Safety.ACKNOWLEDGED),
                 new NewerTypes(),
                 new PubSub(),
                 new RepeatedRequests(),
@@ -92,6 +92,8 @@ public final class Features {
         Stream.of(new ExpiringKeys(load), new Queues(load)).filter(_ -> random.nextBoolean()).forEach(chosen::add);
         if (evicts) {
             chosen.add(new FullCache(load, random));
+        } else if (random.nextInt(PLAYS_PER_MOVING_MEMORY) == 0) {
+            chosen.add(new MovingMemory(safety));
         }
         // its check comes last, because it waits until all expired keys are deleted
         chosen.add(new RandomCommands(load));
@@ -101,7 +103,11 @@ public final class Features {
 
     /** The features of a seed, or the features that {@code -Dgranary.features=Databases,NewerTypes} names. */
     public static List<Feature> some(long seed) {
-        return some(seed, _ -> true);
+        List<Feature> all = all();
+        String named = System.getProperty("granary.features");
+        List<Feature> chosen = named == null ? share(all, seed) : named(all, named);
+        all.stream().filter(feature -> !chosen.contains(feature)).forEach(Feature::close);
+        return chosen;
     }
 
     /** A few features for a simulation, or the features that {@code -Dgranary.features} names, and always {@link RestingKeys}. */
@@ -111,19 +117,6 @@ public final class Features {
         String named = System.getProperty("granary.features");
         List<Feature> chosen = named == null ? all.subList(0, random.nextInt(FEW_MAX) + 1) : named(all, named);
         return Stream.concat(chosen.stream(), Stream.of(new RestingKeys())).toList();
-    }
-
-    /** As {@link #some(long)}, but only features that work during upgrades. */
-    public static List<Feature> someForUpgrades(long seed) {
-        return some(seed, Feature::worksDuringUpgrades);
-    }
-
-    private static List<Feature> some(long seed, Predicate<Feature> condition) {
-        List<Feature> all = all();
-        String named = System.getProperty("granary.features");
-        List<Feature> chosen = (named == null ? share(all, seed) : named(all, named)).stream().filter(condition).toList();
-        all.stream().filter(feature -> !chosen.contains(feature)).forEach(Feature::close);
-        return chosen;
     }
 
     private static List<Feature> share(List<Feature> all, long seed) {

@@ -65,12 +65,6 @@ final class Histories implements Feature {
         return reads ? List.of("--cluster-linearizable-reads", "yes") : List.of();
     }
 
-    /** The last release does not know the directive, and answers at once if a write has changed nothing. */
-    @Override
-    public boolean worksDuringUpgrades() {
-        return false;
-    }
-
     @Override
     public void begin(ClusterClient client) {
         TAGS.forEach(client::useSlotOf);

@@ -37,6 +37,8 @@ final class KeysWrittenOnce implements ProductionFeature {
         final String name;
         final String value;
         State state = State.EITHER;
+        /** Whether a client has begun to delete the key. */
+        boolean deleted;
         /** The bounds for PEXPIRETIME. */
         long earliestMs = -1;
         long latestMs = -1;
@@ -66,13 +68,23 @@ final class KeysWrittenOnce implements ProductionFeature {
 
     @Override
     public List<Worker> workers() {
-        return List.of(client -> {
-            if (Load.random(WRITES_PER_DELETION) == 0) {
-                delete(client, Load.any(keys));
-            } else {
-                write(client);
-            }
-        });
+        return load.safety() == Safety.ACKNOWLEDGED ? List.of(this::change, this::touchNewest) : List.of(this::change);
+    }
+
+    private void change(ClusterClient client) throws IOException {
+        if (Load.random(WRITES_PER_DELETION) == 0) {
+            delete(client, Load.any(keys));
+        } else {
+            write(client);
+        }
+    }
+
+    /** A write that changes nothing promises the value that it shows, also if the writer of that value has no reply yet. */
+    private void touchNewest(ClusterClient client) throws IOException {
+        Key key = keys.getLast();
+        if (key.state == State.EITHER && client.ask("GETEX", key.name) instanceof Frame.Bulk && !key.deleted) {
+            key.state = State.PRESENT;
+        }
     }
 
     private void write(ClusterClient client) throws IOException {
@@ -97,6 +109,7 @@ final class KeysWrittenOnce implements ProductionFeature {
     private void delete(ClusterClient client, Key key) throws IOException {
         if (key.state == State.PRESENT) {
             key.state = State.EITHER;
+            key.deleted = true;
             assertThat(client.ask("GETDEL", key.name)).as("the value of %s", key.name).isEqualTo(Frame.Bulk.of(key.value));
             key.state = load.safety().covers(client, key.name) ? State.ABSENT : State.EITHER;
         }

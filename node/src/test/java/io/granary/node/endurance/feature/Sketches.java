@@ -21,11 +21,6 @@ final class Sketches implements Feature {
     private final Progress number = new Progress("the number in all sketches");
 
     @Override
-    public boolean worksDuringUpgrades() {
-        return false;
-    }
-
-    @Override
     public void begin(ClusterClient client) throws IOException {
         client.transaction(0, TAG,
                 new String[] {"CF.RESERVE", FILTER, "1000", "EXPANSION", "2"},

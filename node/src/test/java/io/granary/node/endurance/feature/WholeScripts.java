@@ -38,12 +38,6 @@ final class WholeScripts implements Feature {
         }
     }
 
-    /** The last release may end a script between two writes. */
-    @Override
-    public boolean worksDuringUpgrades() {
-        return false;
-    }
-
     @Override
     public boolean needsMoreWork() {
         return counts.values().stream().anyMatch(Count::hasNoConfirmation);
