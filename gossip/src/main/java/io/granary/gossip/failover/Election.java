@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * slots gives at most one vote per epoch (see {@link Votes}). Failed primaries count towards the majority. With a majority
  * of votes the epoch belongs to this node alone: it becomes its config epoch, and under it the node claims the slots of its
  * primary. A vote counts only for the epoch that it names. A late vote from an earlier election proves nothing about this
- * one. (Redis counts it, and can so elect two nodes in one epoch.)
+ * one. (Redis counts it, and can so elect two nodes in one epoch.) The winner gives no vote in the epoch that it has won.
  *
  * <p>WHICH REPLICA STANDS. The replica with the most data should win, and the votes should not be split. In Redis each
  * replica waits half a second or more, plus a second for each replica that it believes to be ahead, by offsets that may be
@@ -297,6 +297,8 @@ public final class Election {
             me.configEpoch = won.epoch();
             state.notice("configEpoch set to " + won.epoch() + " after successful failover");
         }
+        // The old primary may have voted in this epoch. A vote of its successor would be a second one of the same shard.
+        state.lastVoteEpoch = Math.max(state.lastVoteEpoch, won.epoch());
         unresolved.decided(me, won.epoch());
         end();
         notBeforeMs = 0;

@@ -65,6 +65,9 @@ public final class Votes {
     /** The candidate that got the last vote; null if this process has not voted yet. */
     private @Nullable Node votedFor;
 
+    /** The epoch of that vote. The stored epoch of the last vote is greater if this node has asked for votes itself since. */
+    private long votedInEpoch;
+
     private final Set<NodeId> heard = new HashSet<>();
 
     Votes(
@@ -127,6 +130,7 @@ public final class Votes {
     private void grant(Node candidate, BusHeader request, Link link) {
         state.lastVoteEpoch = state.currentEpoch;
         votedFor = candidate;
+        votedInEpoch = state.currentEpoch;
         if (candidate.primary != null) {
             noteVote(candidate.primary, candidate);
         }
@@ -174,8 +178,8 @@ public final class Votes {
     private boolean hasVote(Node candidate, BusHeader request) {
         return candidate == votedFor
                 && request.stamp() != null
-                && request.currentEpoch() == state.lastVoteEpoch
-                && state.currentEpoch == state.lastVoteEpoch
+                && request.currentEpoch() == votedInEpoch
+                && state.currentEpoch == votedInEpoch
                 && canBeStored();
     }
 

@@ -111,6 +111,59 @@ final class OwnElectionTest {
         assertEquals(more, requests().getLast().header().slots());
     }
 
+    /** Its primary has voted for it. With a second vote of this shard, a replica of another shard would win the same epoch. */
+    @Test
+    void theWinnerGivesNoVoteInItsEpoch() {
+        Peer rival = replicaOfThird();
+        winByForce(11, primary);
+
+        assertFalse(getsVote(rival, 11));
+        assertTrue(getsVote(rival, 12));
+    }
+
+    /** A voter repeats its last vote if the candidate asks again. */
+    @Test
+    void theWinnerRepeatsNoVoteOfAnEarlierEpoch() {
+        Peer rival = replicaOfThird();
+        winByForce(11, primary);
+        assertTrue(getsVote(rival, 12));
+        sibling.primary = null;
+        sibling.configEpoch = 13;
+        sibling.currentEpoch = 13;
+        sibling.ping();
+        replicated(100, 0);
+        winByForce(14, sibling);
+
+        assertFalse(getsVote(rival, 14));
+    }
+
+    private Peer replicaOfThird() {
+        Peer replica = new Peer(subject, 'e');
+        replica.primary = third.id;
+        replica.slots = third.slots;
+        replica.configEpoch = third.configEpoch;
+        replica.stamp = new BusHeader.Stamp(1, 1);
+        replica.ping();
+        return replica;
+    }
+
+    /** Returns when the winner may vote: its predecessor may have made promises. */
+    private void winByForce(long epoch, Peer predecessor) {
+        assertEquals("OK", order(new OperatorRequest.Failover(OperatorRequest.FailoverKind.FORCE)));
+        vote(predecessor, epoch);
+        vote(second, epoch);
+        assertTrue(leads());
+        subject.pass(600);
+    }
+
+    private boolean getsVote(Peer candidate, long epoch) {
+        subject.outputs.clear();
+        candidate.currentEpoch = epoch;
+        candidate.messageFlags = BusHeader.FORCE_ACK;
+        candidate.send(candidate.link, new BusMessage.FailoverAuthRequest(candidate.header()));
+        return !subject.sent(BusMessage.FailoverAuthAck.class).isEmpty();
+    }
+
     @Test
     void theVoteOfAReplacedPrimaryDoesNotCountAlthoughItSeemsToOwnASlot() {
         Peer successor = new Peer(subject, 'e');
