@@ -7,7 +7,6 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -33,8 +32,8 @@ final class ImportedSlots {
     private final Effects effects = new Effects();
     /** On a replica: the slots that its primary is importing, by the name of the job. */
     private final Map<String, SlotSet> ofPrimary = new ConcurrentHashMap<>();
-    /** The jobs of which the replicas know. */
-    private final Set<String> told = ConcurrentHashMap.newKeySet();
+    /** This node's own imports that are open in the replication stream, by the name of the job. */
+    private final Map<String, SlotSet> told = new ConcurrentHashMap<>();
     private final AtomicBoolean arrived = new AtomicBoolean();
 
     ImportedSlots(MigrationServices services, HandOverSteps steps) {
@@ -73,7 +72,7 @@ final class ImportedSlots {
             services.changes().end();
             return;
         }
-        told.add(plan.name());
+        told.put(plan.name(), plan.slots());
         List<String> ranges = SlotRanges.words(plan.slots());
         tell(() -> {
             effects.request(Effects.NO_DATABASE, 6 + ranges.size()).arg("CLUSTER").arg("SYNCSLOTS").arg("IMPORT")
@@ -90,7 +89,7 @@ final class ImportedSlots {
     }
 
     private void announceEnd(String job) {
-        if (told.remove(job)) {
+        if (told.remove(job) != null) {
             tellEnd(job);
         }
     }
@@ -125,12 +124,27 @@ final class ImportedSlots {
 
     /** Removes the data of a migration. On a replica, the primary removes it. */
     void remove(MigrationJob.Plan plan) {
-        if (!services.condition().replica()) {
+        if (services.condition().replica()) {
+            leaveToSuccessor(plan);
+        } else {
             services.cluster().deleteKeys(plan.slots().toArray());
             announceEnd(plan.name());
+            keyspace.hidden().remove(plan.slots());
         }
-        keyspace.hidden().remove(plan.slots());
         forget(plan.name());
+    }
+
+    /** This node was replaced during its import. Like the other replicas, it tracks the import until the stream tells its end. */
+    private void leaveToSuccessor(MigrationJob.Plan plan) {
+        // atomic, because the end may arrive at this moment
+        told.compute(plan.name(), (job, slots) -> {
+            if (slots == null) {
+                keyspace.hidden().remove(plan.slots());
+            } else {
+                ofPrimary.put(job, slots);
+            }
+            return null;
+        });
     }
 
     /** Makes the gossip machine forget an import. Tries again if the machine is busy. */
@@ -165,6 +179,7 @@ final class ImportedSlots {
 
     /** The primary no longer imports the slots of this job. On an event loop. */
     void untrack(String job) {
+        told.remove(job);
         SlotSet slots = ofPrimary.remove(job);
         if (slots != null) {
             arrived.set(true);
@@ -174,6 +189,7 @@ final class ImportedSlots {
 
     /** Forgets all imports of the primary whose stream has ended. */
     void untrackAll() {
+        told.clear();
         ofPrimary.keySet().forEach(this::untrack);
     }
 

@@ -1,8 +1,12 @@
 package io.granary.node.endurance;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
 import java.io.IOException;
+import java.util.List;
 
 class AbandonedImportTest {
 
@@ -21,6 +25,35 @@ class AbandonedImportTest {
             cluster.await("the slot has moved", () -> cluster.movesTo(cluster.p2));
             writers.checkWholeCluster();
         }
+    }
+
+    /** The successor removes no keys while the cluster is down. So the first target has to remember them until it leads again. */
+    @Simulated
+    void aTargetThatIsReplacedHidesTheIncompleteKeysUntilTheyAreRemoved() {
+        try (DurableCluster cluster = new DurableCluster(1000)) {
+            DurableNode replica = cluster.newReplica("R2", cluster.p2);
+            cluster.awaitCountedReplicas();
+            assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");
+            cluster.moveUntil(cluster.p2, "-> waiting-to-pause");
+            cluster.p1.fail(true);
+            cluster.awaitAbsenceOf(List.of(cluster.p1));
+
+            int index = Simulation.lines().size();
+            assertThat(replica.accepts("CLUSTER", "FAILOVER")).isTrue();
+            DurableCluster.awaitLogged("finished. State: failed", index);
+            assertThat(keysOfSlot(cluster.p2)).isEqualTo("1");
+            assertThat(cluster.p2.ask("DBSIZE")).isEqualTo("0");
+
+            cluster.await("P2 is in sync", cluster.p2::isInSync);
+            assertThat(cluster.p2.accepts("CLUSTER", "FAILOVER")).isTrue();
+            cluster.await("P2 leads again", () -> cluster.p2.view().myself().isPrimary());
+            cluster.p1.start();
+            cluster.await("the keys are removed", () -> keysOfSlot(cluster.p2).equals("0") && keysOfSlot(replica).equals("0"));
+        }
+    }
+
+    private static String keysOfSlot(DurableNode node) {
+        return node.ask("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(DurableCluster.SLOT));
     }
 
     /** The target is ready, and its connection stays open. The source has not stored the grant, so it knows nothing of the move. */
