@@ -125,6 +125,10 @@ public final class Links {
         link.node = node;
         node.link = link;
         links.put(lastNumber, link);
+        // A connection that never opens is silence, too. Its own timeout may be longer than the node timeout.
+        if (node.pingSentMs == 0) {
+            node.pingSentMs = state.nowMs;
+        }
         state.out.add(new Output.Connect(lastNumber, node.ip, node.busPort));
     }
 

@@ -90,6 +90,19 @@ final class FailureDetectorTest {
     }
 
     @Test
+    void aNodeThatStartsSuspectsAPeerWhoseConnectionNeverOpens() {
+        List<Machine> members = neighbourhood.cluster(2);
+        Machine restarted = members.get(0);
+        // the file must not tell of an open ping
+        restarted.ask(new OperatorRequest.SaveConfig());
+        restarted.stop();
+        neighbourhood.isolate(restarted);
+        restarted.start();
+        neighbourhood.pass(Neighbourhood.NODE_TIMEOUT_MS + 200);
+        assertTrue(restarted.sees(members.get(1)).is(NodeFlag.PFAIL));
+    }
+
+    @Test
     void aResumedNodeDoesNotSuspectItsPeers() {
         List<Machine> members = neighbourhood.cluster(3);
         Machine paused = members.get(0);
