@@ -111,7 +111,7 @@ public record Service(Level level, String text) {
                 .filter(node -> node.problems().stream().anyMatch(problem -> availability.closesPort(node, problem))).toList();
         if (!closed.isEmpty()) {
             failures.add("the standalone port of " + (closed.size() > ALIKE_MAX ? closed.size() + " nodes" : Phrases.addresses(closed))
-                    + " serves no client");
+                    + " serves no new client");
         }
         return failures;
     }

@@ -24,6 +24,8 @@ final class Clients {
     /** For each slot, a hash tag. */
     private static final String[] TAGS = tags();
     private static final int STANDALONE_SLOT = 0;
+    /** A standalone port keeps so many connections to the owner for its next clients. */
+    private static final int PREPARED_CONNECTIONS = 8;
 
     private final Site site;
     private final List<Write> writes = new CopyOnWriteArrayList<>();
@@ -98,7 +100,13 @@ final class Clients {
         return new Experience(Slot.COUNT - readable.size(), readable.size() - writable.size(), standalone);
     }
 
-    private List<CompletableFuture<Attempt>> each(Function<SimulatedServer, Attempt> client) {
+    /** Uses up the connections that the standalone ports have prepared, because these hide a login that has become wrong. */
+    void crowd() {
+        each(server -> IntStream.range(0, PREPARED_CONNECTIONS).allMatch(_ -> succeeds(site.standalonePort(server), "PING")))
+                .forEach(CompletableFuture::join);
+    }
+
+    private <T> List<CompletableFuture<T>> each(Function<SimulatedServer, T> client) {
         return site.answering().stream().map(server -> CompletableFuture.supplyAsync(() -> client.apply(server), Thread::startVirtualThread)).toList();
     }
 

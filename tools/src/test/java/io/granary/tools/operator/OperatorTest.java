@@ -85,6 +85,7 @@ class OperatorTest {
             if (agrees(status.out(), before)) {
                 return status;
             }
+            clients.crowd();
             Experience after = clients.work(true);
             if (agrees(status.out(), after)) {
                 return status;
