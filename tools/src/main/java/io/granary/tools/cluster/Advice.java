@@ -30,7 +30,14 @@ final class Advice {
     /** A rebalance helps if it leaves each primary below this share of its limit. */
     private static final double ROOMY = 0.8;
     private static final double MORE = 1.5;
+    /** A smaller step is not worth a command, because the node would soon be full again. */
+    private static final double NOTICEABLY_MORE = 1.1;
     private static final long MB = 1024 * 1024;
+    /** The rule of the manual: a node needs {@link #DATA_FACTOR} times its {@code maxmemory}, and this much more. */
+    private static final long JVM_BYTES = 128 * MB;
+    private static final double DATA_FACTOR = 2.5;
+    /** The share of a machine that the backlog may take. */
+    private static final double BACKLOG_SHARE = 0.25;
     /** Flushed keys that take less memory are not worth a command. */
     private static final long FLUSHED_BYTES_MIN = 10 * MB;
 
@@ -65,7 +72,8 @@ final class Advice {
             case REWRITE_FAILED -> "Make room on its disk, and run " + onAllWith(node, problem, "BGREWRITEAOF");
             case REPLICA_SLOW -> largerBuffers(node, problem.number("waiting-bytes", 0));
             case REPLICA_SMALL -> involved.stream().findFirst()
-                    .map(replica -> "If its machine has free memory, run " + only(replica, "CONFIG SET maxmemory " + node.maxMemory()))
+                    .map(replica -> beforeLimit(List.of(replica), (double) node.maxMemory())
+                            + only(replica, "CONFIG SET maxmemory " + node.maxMemory()))
                     .orElse(problem.advice());
             case CERTIFICATE_EXPIRES -> "Replace its files, and run " + survey.command("call", "CONFIG SET tls-auto-reload-interval 60");
             case FOLLOWING_STALLED ->
@@ -158,8 +166,9 @@ final class Advice {
         });
     }
 
-    /** For nodes that run, but do not tell their state to the user of this tool. */
-    String entrance(NodeReport node) {
+    /** For nodes that run, but do not tell their state to the user of this tool, all for the same reason. */
+    String entrance(List<NodeReport> nodes) {
+        NodeReport node = nodes.getFirst();
         String problem = String.valueOf(node.problem());
         String rescue = survey.caller().rescue();
         if (problem.startsWith("NOPERM")) {
@@ -169,8 +178,11 @@ final class Advice {
             return "Give the node and this tool (--cacert, --cert, --key) valid certificates of an authority that both trust";
         }
         if (!survey.answering().isEmpty()) {
-            return "Give it the password of the other nodes: log in with its own, and run " + survey.caller().program() + " call " + node.address()
-                    + " CONFIG SET requirepass PASSWORD masterauth PASSWORD --only-node " + node.address()
+            // One call reaches all nodes that have the same password. The others refuse it, and need no change.
+            boolean one = nodes.size() == 1;
+            return (one ? "Give it the password of the other nodes: log in with its own" : "Give them the password of the other nodes: log in "
+                    + "with their own, which only they accept") + ", and run " + survey.caller().program() + " call " + node.address()
+                    + " CONFIG SET requirepass PASSWORD masterauth PASSWORD" + (one ? " --only-node " + node.address() : "")
                     + survey.caller().options().replace(" --askpass", "") + " --askpass";
         }
         return problem.startsWith("WRONGPASS") ? "Log in with the present password (--askpass)" : "";
@@ -182,25 +194,45 @@ final class Advice {
         List<NodeReport> owners = survey.owners().stream().filter(NodeReport::reachable).toList();
         double even = owners.stream().mapToLong(NodeReport::limitedBytes).average().orElse(0);
         if (owners.size() > 1 && owners.stream().allMatch(owner -> owner.maxMemory() == 0 || even < ROOMY * (double) owner.maxMemory())) {
-            return "Run " + survey.command("rebalance", "--by memory") + "; if this does not help, and the machine has free memory, run "
-                    + raisedLimit(full);
+            return "Run " + survey.command("rebalance", "--by memory") + "; if this does not help, raise the limit. " + raisedLimit(full);
         }
-        return "If the machine has free memory, run " + raisedLimit(full);
+        return raisedLimit(full);
     }
 
     private String raisedLimit(NodeReport full) {
         // a node without a limit must not get one
         boolean limited = survey.answering().stream().allMatch(node -> node.maxMemory() > 0);
-        long most = (limited ? survey.answering() : List.of(full)).stream()
-                .mapToLong(node -> Math.max(node.maxMemory(), node.limitedBytes())).max().orElse(0);
-        String command = "CONFIG SET maxmemory " + mb(most * MORE);
-        return limited ? survey.command("call", command) : only(full, command);
+        List<NodeReport> nodes = limited ? survey.answering() : List.of(full);
+        long most = nodes.stream().mapToLong(node -> Math.max(node.maxMemory(), node.limitedBytes())).max().orElse(0);
+        double wanted = Math.ceil(most * MORE / MB) * MB;
+        double fitting = nodes.stream().mapToLong(Advice::machineBytes).mapToDouble(bytes -> (bytes - JVM_BYTES) / DATA_FACTOR).min().orElse(0);
+        double limit = fitting < most * NOTICEABLY_MORE ? wanted : Math.min(wanted, Math.floor(fitting / MB) * MB);
+        String command = "CONFIG SET maxmemory " + mb(limit);
+        return beforeLimit(nodes, limit) + (limited ? survey.command("call", command) : only(full, command));
+    }
+
+    private static String beforeLimit(List<NodeReport> nodes, double maxMemory) {
+        return largerMachines(nodes, maxMemory * DATA_FACTOR + JVM_BYTES).orElse("If the machine has free memory, run ");
     }
 
     private String largerBuffers(NodeReport primary, long waitingBytes) {
         double bytes = 2.0 * waitingBytes;
-        return "Run " + survey.command("call", "CONFIG SET client-output-buffer-limit 'replica " + mb(bytes) + " " + mb(bytes)
-                + " 60' repl-backlog-size " + mb(Math.max(bytes, (double) primary.info().number("repl_backlog_size"))));
+        double backlog = Math.max(bytes, (double) primary.info().number("repl_backlog_size"));
+        return largerMachines(survey.answering(), backlog / BACKLOG_SHARE).orElse("Run ") + survey.command("call",
+                "CONFIG SET client-output-buffer-limit 'replica " + mb(bytes) + " " + mb(bytes) + " 60' repl-backlog-size " + mb(backlog));
+    }
+
+    /** The step before a command, if the system would kill some of the nodes with the new setting. */
+    private static Optional<String> largerMachines(List<NodeReport> nodes, double neededBytes) {
+        List<NodeReport> small = nodes.stream().filter(node -> machineBytes(node) < neededBytes).toList();
+        return small.isEmpty() ? Optional.empty()
+                : Optional.of("First give " + Phrases.addresses(small) + " a machine or container with " + mb(neededBytes) + ", then run ");
+    }
+
+    /** The memory of a node's machine or container. A node that does not tell it has no known bound. */
+    private static long machineBytes(NodeReport node) {
+        long bytes = node.info().number("total_system_memory");
+        return bytes > 0 ? bytes : Long.MAX_VALUE;
     }
 
     private static String mb(double bytes) {

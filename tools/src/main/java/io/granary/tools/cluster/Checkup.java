@@ -89,7 +89,7 @@ public final class Checkup {
             NodeReport first = nodes.getFirst();
             String verb = nodes.size() == 1 ? " refuses" : " and " + Phrases.count(nodes.size() - 1, "other node", "other nodes") + " refuse";
             findings.add(new Finding(Kind.NODE_DOWN, first.address() + verb + " this tool: " + problem,
-                    first.locksOut() ? new Advice(survey).entrance(first) : "",
+                    first.locksOut() ? new Advice(survey).entrance(nodes) : "",
                     nodes.stream().map(node -> node.address().toString()).toList(), SlotSet.EMPTY).with(Urgency.LOCKED_OUT));
         });
     }

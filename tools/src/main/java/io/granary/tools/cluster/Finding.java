@@ -145,7 +145,7 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
 
     /** The description and the advice, without the last full stop, so that a command at the end can be copied. */
     public String withAdvice() {
-        return next.isEmpty() ? text : text + ". " + next;
+        return next.isEmpty() ? text : text + (text.endsWith(".") ? " " : ". ") + next;
     }
 
     /** The code of PROBLEMS, or the kind of a finding that no single node has reported. */

@@ -168,7 +168,28 @@ class ServiceTest {
     void keysOfAFullNodeMoveToOneWithRoom() {
         assertRefusal(twoPrimaries(memory(10, "noeviction"), memory(100_000_001, "noeviction")),
                 " for 8,192 slots: b:7002 refuses writes, because its memory is full (95.37M). Run granary rebalance a:7001 --by memory; if this does not help, "
-                        + "and the machine has free memory, run granary call a:7001 CONFIG SET maxmemory 144mb");
+                        + "raise the limit. If the machine has free memory, run granary call a:7001 CONFIG SET maxmemory 144mb");
+    }
+
+    @Test
+    void theLimitRisesOnlyAsFarAsTheSmallestMachineAllows() {
+        String full = memory(100_000_001, "noeviction");
+        assertThat(twoPrimaries(full + machine(1000), full + machine(428)).service().text())
+                .endsWith(". If the machine has free memory, run granary call a:7001 CONFIG SET maxmemory 120mb");
+        assertThat(twoPrimaries(full + machine(1000), full + machine(370)).service().text())
+                .endsWith(". First give b:7002 a machine or container with 488mb, then run granary call a:7001 CONFIG SET maxmemory 144mb");
+    }
+
+    @Test
+    void theBacklogTakesAtMostAQuarterOfAMachine() {
+        String slow = "slow_slave0:ip=b,port=7002,waiting_bytes=" + (100 << 20) + machine(800);
+        assertThat(primaryAndReplica(slow, "master_link_status:up" + machine(800)).service().text()).contains(". Run granary call");
+        assertThat(primaryAndReplica(slow, "master_link_status:up" + machine(799)).service().text())
+                .contains(". First give b:7002 a machine or container with 800mb, then run granary call");
+    }
+
+    private static String machine(long megabytes) {
+        return "\ntotal_system_memory:" + (megabytes << 20);
     }
 
     /** The node still accepts small values. */
@@ -308,6 +329,13 @@ class ServiceTest {
         assertThat(Checkup.of(survey, 0)).extracting(Finding::kind).containsExactly(Kind.NODE_DOWN);
         assertThat(refusing(twoPrimaries(), 1, "WRONGPASS invalid", Caller.PLAIN).service().text())
                 .endsWith("run granary call b:7002 CONFIG SET requirepass PASSWORD masterauth PASSWORD --only-node b:7002 --askpass");
+    }
+
+    @Test
+    void oneCallGivesAllRefusingNodesThePasswordOfTheOthers() {
+        Survey survey = refusing(refusing(twoShards(), 1, "WRONGPASS no.", Caller.PLAIN), 2, "WRONGPASS no.", Caller.PLAIN);
+        assertThat(survey.service().text()).contains("WRONGPASS no. Give them")
+                .endsWith("run granary call b:7002 CONFIG SET requirepass PASSWORD masterauth PASSWORD --askpass");
     }
 
     @Test

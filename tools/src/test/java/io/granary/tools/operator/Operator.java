@@ -87,7 +87,7 @@ final class Operator {
         List<String> commands = COMMAND.matcher(advice).results().map(found -> found.group(1)).toList();
         if (!commands.isEmpty()) {
             // "if this does not help, run ..."
-            type(typed.add(commands.getFirst()) ? commands.getFirst() : commands.getLast(), advice.contains("log in with its own"));
+            type(typed.add(commands.getFirst()) ? commands.getFirst() : commands.getLast(), advice.contains(": log in with "));
         } else if (advice.contains("Wait ")) {
             Pause.ms(WAIT_MS);
         }
