@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The reports of many nodes, taken at the same time, and conclusions from all of them together.
@@ -59,7 +60,12 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         first.reports.forEach(report -> places.put(report.address(), report));
         Set<Address> more = others.stream().map(NodeEntry::address)
                 .filter(address -> address != null && !places.containsKey(address)).collect(Collectors.toSet());
-        of(more, access).reports.forEach(report -> places.put(report.address(), report));
+        // a node of another cluster may have got the address of a member, and no command may reach it
+        Set<String> members = Stream.concat(asked.stream(), others.stream().map(NodeEntry::id)).collect(Collectors.toSet());
+        of(more, access).reports.stream()
+                .filter(report -> !report.reachable() || report.isOutsider() || members.contains(report.id())
+                        || report.known().stream().map(NodeEntry::id).anyMatch(members::contains))
+                .forEach(report -> places.put(report.address(), report));
 
         Map<String, NodeReport> reports = new LinkedHashMap<>();
         places.values().stream().filter(NodeReport::reachable).forEach(report -> reports.putIfAbsent(report.id(), report));
