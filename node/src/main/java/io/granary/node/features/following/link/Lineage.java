@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Lineage {
 
+    /** What the operator of a held link can do. */
+    static final String CHOICES = "The cluster keeps its keys. 'granary following --stop' lets it accept writes, and "
+            + "'granary following --copy-again' replaces its keys with those of the source";
+
     private static final long TOLERATED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** The end of the received log at a time. */
@@ -110,8 +114,7 @@ final class Lineage {
             throw new IOException(primary.server() + (primary.endOf(id()) < 0
                     ? " no longer has the history that the cluster has copied, and may have lost its data"
                     : " has lost changes that the cluster has")
-                    + ". The cluster keeps its keys. 'granary following --stop' lets it accept writes, and 'granary following --copy-again' "
-                    + "replaces its keys with those of this server");
+                    + ". " + CHOICES);
         }
     }
 

@@ -58,6 +58,7 @@ final class Link implements AutoCloseable {
     /** Whether the owners may lack keys, because no snapshot was loaded to its end since the slots were emptied. */
     private volatile boolean incomplete = true;
 
+    private volatile boolean lost;
     private volatile long bytesPerSecond;
     private volatile boolean closed;
 
@@ -291,7 +292,7 @@ final class Link implements AutoCloseable {
         String upstream = servers.present().toString();
         if (now == null) {
             return new LinkStatus(name(), upstream, Phase.CONNECTING, 0, -1, 0, 0, 0, -1, 0, Lag.UNKNOWN, firstProblem(null), 0, null,
-                    lineage.isHeld(), incomplete);
+                    isHeld(), incomplete);
         }
         CopySteps steps = now.steps();
         ReceivedSnapshot snapshot = now.copy().snapshot();
@@ -300,13 +301,25 @@ final class Link implements AutoCloseable {
                 name(), upstream, now.offset() < 0 ? Phase.COPYING : Phase.FOLLOWING, steps == null ? 0 : steps.keys(),
                 now.copy().keysTotal(), snapshot == null ? 0 : snapshot.received(), snapshot == null ? 0 : snapshot.expected(),
                 bytesPerSecond, now.offset(), end, intake.streams() ? lag.ms(end, now.offset(), services.clock().nanos()) : Lag.UNKNOWN,
-                firstProblem(steps), now.repetitions(), now.repetitionReason(), lineage.isHeld(), incomplete);
+                firstProblem(steps), now.repetitions(), now.repetitionReason(), isHeld(), incomplete);
     }
 
     /** Why the link stands still. A problem with the upstream comes first. */
     private @Nullable String firstProblem(@Nullable CopySteps steps) {
+        if (lost) {
+            return "the source no longer has " + shard.primary() + ", and may have lost its data. " + Lineage.CHOICES;
+        }
         return Stream.of(intake.problem(), connections.problem(), steps == null ? null : steps.problem(), problem)
                 .filter(Objects::nonNull).findFirst().orElse(null);
+    }
+
+    private boolean isHeld() {
+        return lost || lineage.isHeld();
+    }
+
+    /** Tells whether the shard is one of the {@link LostShards}. */
+    void lost(boolean now) {
+        lost = now;
     }
 
     /** As {@link Lineage#release}. */

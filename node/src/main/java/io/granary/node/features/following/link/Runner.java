@@ -42,8 +42,10 @@ public final class Runner implements AutoCloseable {
     private volatile @Nullable String failure;
     private @Nullable FollowPlan followed;
     private ShardLinks shardLinks = new ShardLinks(Map.of());
+    private volatile LostShards lostShards = new LostShards(List.of());
     private @Nullable CopyNumbers copyNumbers;
-    private List<Server> serversStored = List.of();
+    /** What this runner has stored about the whole upstream: its servers, and its shards in place of the slots. */
+    private @Nullable State upstreamStored;
     private final Map<String, Link> links = new ConcurrentSkipListMap<>();
     private volatile boolean closed;
     private long tickedNanos;
@@ -115,12 +117,15 @@ public final class Runner implements AutoCloseable {
             if (reasonToWait != null) {
                 return;
             }
-            present = new UpstreamTopology(latest, services, storedServers(latest));
+            State earlier = storedUpstream(latest);
+            present = new UpstreamTopology(latest, services, storedServers(latest, earlier));
+            lostShards = new LostShards(earlier == null ? List.of() : UpstreamShard.parse(earlier.slots()));
+            upstreamStored = earlier;
             shardLinks = new ShardLinks(storedShards(latest));
             topology = present;
             followed = latest;
         }
-        Map<String, UpstreamShard> shards = shardLinks.assign(present.shards());
+        Map<String, UpstreamShard> shards = shardLinks.assign(lostShards.next(present.members()));
         keepOnly(shards.keySet());
         for (Map.Entry<String, UpstreamShard> each : shards.entrySet()) {
             Link known = links.get(each.getKey());
@@ -136,6 +141,7 @@ public final class Runner implements AutoCloseable {
         boolean ticks = services.clock().nanos() - tickedNanos >= TICK_NANOS;
         tickedNanos = ticks ? services.clock().nanos() : tickedNanos;
         for (Link link : links.values()) {
+            link.lost(lostShards.includes(link.shard()));
             link.measureLag();
             if (ticks) {
                 link.tick();
@@ -147,7 +153,7 @@ public final class Runner implements AutoCloseable {
             }
         }
         if (ticks) {
-            storeServers(latest, present.known());
+            storeUpstream(latest, present.known());
             recovery.poll(latest, links.values().stream().map(Link::servers).toList());
         }
     }
@@ -160,15 +166,19 @@ public final class Runner implements AutoCloseable {
         }
     }
 
-    /** The servers that an earlier runner knew. The one that the plan names may have failed. */
-    private List<Server> storedServers(FollowPlan latest) throws IOException {
-        try (StoredLink stored = storedServers(latest.standaloneServer());
-                StoredLink only = new StoredLink(services.commands().get(), Target.home(latest.standaloneServer()), "")) {
+    /** What an earlier runner of this plan has stored about the whole upstream, or null. */
+    private @Nullable State storedUpstream(FollowPlan latest) throws IOException {
+        try (StoredLink stored = storedServers(latest.standaloneServer())) {
             State found = stored.read();
-            serversStored = found == null || found.copyNumber() != latest.firstCopyNumber() ? List.of() : found.servers();
-            State ofLink = only.read();
-            return Stream.concat(serversStored.stream(), ofLink == null || ofLink.copyNumber() < latest.firstCopyNumber() ? Stream.of()
-                    : ofLink.servers().stream()).toList();
+            return found == null || found.copyNumber() != latest.firstCopyNumber() ? null : found;
+        }
+    }
+
+    /** The servers that an earlier runner knew. The one that the plan names may have failed. */
+    private List<Server> storedServers(FollowPlan latest, @Nullable State upstream) throws IOException {
+        try (StoredLink only = new StoredLink(services.commands().get(), Target.home(latest.standaloneServer()), "")) {
+            return Stream.of(upstream, only.read()).filter(state -> state != null && state.copyNumber() >= latest.firstCopyNumber())
+                    .flatMap(state -> state.servers().stream()).toList();
         }
     }
 
@@ -196,11 +206,12 @@ public final class Runner implements AutoCloseable {
         return present;
     }
 
-    private void storeServers(FollowPlan latest, List<Server> servers) throws IOException {
-        if (!servers.equals(serversStored)) {
+    private void storeUpstream(FollowPlan latest, List<Server> servers) throws IOException {
+        State state = new State(latest.firstCopyNumber(), "", 0, 0, servers, UpstreamShard.text(lostShards.followed()), "", "");
+        if (!state.equals(upstreamStored)) {
             try (StoredLink stored = storedServers(latest.standaloneServer())) {
-                stored.write(new State(latest.firstCopyNumber(), "", 0, 0, servers));
-                serversStored = servers;
+                stored.write(state);
+                upstreamStored = state;
             }
         }
     }
@@ -246,7 +257,7 @@ public final class Runner implements AutoCloseable {
 
     /** Allows a new copy to each link that is held. Returns their number. */
     int copyAgain() {
-        int released = 0;
+        int released = lostShards.release();
         for (Link link : links.values()) {
             released += link.copyAgain() ? 1 : 0;
         }

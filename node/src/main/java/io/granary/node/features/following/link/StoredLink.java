@@ -6,7 +6,6 @@ import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.resp.Frame;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -79,7 +78,7 @@ final class StoredLink implements AutoCloseable {
         }
         return new State(
                 Long.parseLong(values.get(0).text()), values.get(1).text(), Long.parseLong(values.get(2).text()),
-                Integer.parseInt(values.get(3).text()), servers(values.get(4).text()), values.get(5).text(), values.get(6).text(),
+                Integer.parseInt(values.get(3).text()), Server.parse(values.get(4).text()), values.get(5).text(), values.get(6).text(),
                 values.get(7) instanceof Frame.Null ? "" : values.get(7).text());
     }
 
@@ -89,22 +88,10 @@ final class StoredLink implements AutoCloseable {
                 .map(found -> found.group(1)).toList();
     }
 
-    private static List<Server> servers(String text) {
-        List<Server> servers = new ArrayList<>();
-        for (String each : text.split(" ")) {
-            int colon = each.lastIndexOf(':');
-            Server server = colon < 0 ? null : Server.of(each.substring(0, colon), each.substring(colon + 1));
-            if (server != null) {
-                servers.add(server);
-            }
-        }
-        return servers;
-    }
-
     void write(State state) throws IOException {
         run(bytes("HSET"), key, fields[0], bytes(Long.toString(state.copyNumber())), fields[1], bytes(state.id()),
                 fields[2], bytes(Long.toString(state.offset())), fields[3], bytes(Integer.toString(state.database())),
-                fields[4], bytes(String.join(" ", state.servers().stream().map(Server::toString).toList())), fields[5],
+                fields[4], bytes(Server.text(state.servers())), fields[5],
                 bytes(state.slots()), fields[6], bytes(state.last()), fields[7], bytes(state.lineage()));
     }
 

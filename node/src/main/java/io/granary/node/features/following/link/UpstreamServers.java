@@ -47,6 +47,24 @@ final class UpstreamServers {
                     : new Server(host, Integer.parseInt(port));
         }
 
+        /** Addresses with spaces between them. */
+        static String text(List<Server> servers) {
+            return servers.stream().map(Server::toString).collect(Collectors.joining(" "));
+        }
+
+        /** Reads what {@link #text} has written. */
+        static List<Server> parse(String text) {
+            List<Server> servers = new ArrayList<>();
+            for (String each : text.split(" ")) {
+                int colon = each.lastIndexOf(':');
+                Server server = colon < 0 ? null : of(each.substring(0, colon), each.substring(colon + 1));
+                if (server != null) {
+                    servers.add(server);
+                }
+            }
+            return servers;
+        }
+
         InetSocketAddress address() {
             return new InetSocketAddress(host, port);
         }

@@ -1,8 +1,11 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.link.UpstreamServers.Server;
+import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A primary of the upstream with its slots. A server without cluster mode is the only one.
@@ -19,6 +22,23 @@ record UpstreamShard(String id, SlotSet slots, List<Server> servers) {
     /** An upstream without cluster mode. */
     static UpstreamShard only(List<Server> servers) {
         return new UpstreamShard("", SlotSet.ALL, servers);
+    }
+
+    /** Shards as lines such as {@code ID;0-5460;10.0.0.1:7001 10.0.0.2:7001}. */
+    static String text(List<UpstreamShard> shards) {
+        return shards.stream().map(shard -> shard.id + ";" + shard.slots + ";" + Server.text(shard.servers))
+                .sorted().collect(Collectors.joining("\n"));
+    }
+
+    /** Reads what {@link #text} has written. */
+    static List<UpstreamShard> parse(String text) {
+        return text.lines().map(line -> line.split(";", -1))
+                .map(parts -> new UpstreamShard(parts[0], SlotSet.of(ranges(parts[1])), Server.parse(parts[2]))).toList();
+    }
+
+    private static List<SlotRange> ranges(String text) {
+        return Stream.of(text.split(" ")).map(range -> range.split("-"))
+                .map(ends -> new SlotRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1]))).toList();
     }
 
     /** Whether the upstream is a cluster. */

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +35,26 @@ final class UpstreamTopology {
     private final Set<Server> known = new LinkedHashSet<>();
     private long askedNanos;
     private boolean asking;
-    private List<UpstreamShard> latest = List.of();
+    private Members latest = new Members(List.of(), Set.of(), Set.of());
     private @Nullable String problem;
+
+    /**
+     * What the upstream says about itself at one moment.
+     *
+     * @param alive the IDs of its nodes that have not failed, also of those without slots
+     * @param failed the IDs of its other nodes
+     */
+    record Members(List<UpstreamShard> shards, Set<String> alive, Set<String> failed) {
+
+        /** Reads the answer to CLUSTER NODES, as {@link UpstreamTopology#parse} does. */
+        static Members of(String nodes, Server asked) throws IOException {
+            List<UpstreamShard> shards = parse(nodes, asked);
+            Set<String> alive = new HashSet<>();
+            Set<String> failed = new HashSet<>();
+            nodes.lines().map(line -> line.split(" ")).forEach(words -> (words[2].matches(FAILED) ? failed : alive).add(words[0]));
+            return new Members(shards, alive, failed);
+        }
+    }
 
     /** @param earlier the servers that an earlier runner knew */
     UpstreamTopology(FollowPlan plan, LinkServices services, List<Server> earlier) {
@@ -46,8 +65,8 @@ final class UpstreamTopology {
         askedNanos = services.clock().nanos() - PERIOD_NANOS;
     }
 
-    /** The shards to follow; empty if they are not known yet. Asks the upstream again if it is time for that. */
-    synchronized List<UpstreamShard> shards() {
+    /** Has no shards if they are not known yet. Asks the upstream again if it is time for that. */
+    synchronized Members members() {
         long now = services.clock().nanos();
         if (!asking && now - askedNanos >= PERIOD_NANOS) {
             asking = true;
@@ -86,7 +105,7 @@ final class UpstreamTopology {
     }
 
     private void ask() {
-        List<UpstreamShard> found = List.of();
+        Members found = null;
         String reason = null;
         List<Server> servers;
         synchronized (this) {
@@ -104,23 +123,23 @@ final class UpstreamTopology {
         synchronized (this) {
             asking = false;
             problem = reason;
-            if (!found.isEmpty()) {
+            if (found != null && !found.shards().isEmpty()) {
                 latest = found;
-                found.forEach(shard -> learn(shard.servers()));
+                found.shards().forEach(shard -> learn(shard.servers()));
             }
         }
     }
 
-    private List<UpstreamShard> ask(Server server) throws IOException {
+    private Members ask(Server server) throws IOException {
         try (NodeConnection connection = services.nodes().openServer(
                 server.address(), plan.tls(), new Login(plan.username(), plan.password()))) {
             if (!connection.order(ANSWER_MS, "INFO", "cluster").contains("cluster_enabled:1")) {
                 // this may be a replica: the link finds the primary
-                return List.of(UpstreamShard.only(known()));
+                return new Members(List.of(UpstreamShard.only(known())), Set.of(), Set.of());
             }
-            List<UpstreamShard> shards = parse(connection.order(ANSWER_MS, "CLUSTER", "NODES"), server);
-            requireOther(shards, server);
-            return shards;
+            Members members = Members.of(connection.order(ANSWER_MS, "CLUSTER", "NODES"), server);
+            requireOther(members.shards(), server);
+            return members;
         }
     }
 

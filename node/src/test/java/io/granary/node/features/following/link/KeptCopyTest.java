@@ -37,6 +37,10 @@ class KeptCopyTest {
         server = server(directivesOfSource);
         source = server.node(0);
         IntStream.range(0, KEYS).forEach(i -> ask(source, "SET", "key:" + i, "value"));
+        followSource();
+    }
+
+    private void followSource() {
         cluster = EmbeddedCluster.start(1, "--appendonly", "yes");
         runner = cluster.node(0);
         ask(runner, "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source.port()));
@@ -91,6 +95,34 @@ class KeptCopyTest {
         assertThat(ask(runner, "CLUSTER", "FOLLOW", "COPYAGAIN")).isEqualTo("1");
         requireFollowing();
         assertThat(copiedKeys()).isZero();
+    }
+
+    /** As with pods without volumes: only the first address leads to the new cluster. */
+    @Simulated
+    void aClusterThatIsCreatedAnewReplacesTheKeysOnlyIfTheOperatorSaysSo() {
+        server = EmbeddedCluster.start(2, "--repl-diskless-sync-delay", "0");
+        source = server.node(0);
+        server.nodes().forEach(node -> IntStream.range(0, KEYS).forEach(i -> ask(node, "SET", "key:" + i, "value")));
+        followSource();
+        soon(() -> assertThat(copiedKeys()).isEqualTo(KEYS));
+        soon(() -> assertThat(status(runner)).doesNotContain("\"phase\":\"copying\""));
+
+        server.node(1).stop();
+        ask(source, "FLUSHALL");
+        ask(source, "CLUSTER", "RESET", "HARD");
+        ask(source, "CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+        await().during(Duration.ofSeconds(5)).atMost(Duration.ofSeconds(10)).pollInterval(Duration.ofSeconds(1)).until(() -> copiedKeys() > 0);
+        awaitStatus(HELD, "--copy-again");
+        long kept = copiedKeys();
+
+        runner.stop();
+        runner.start();
+        awaitStatus(HELD, "no longer has " + server.node(1).address());
+        assertThat(copiedKeys()).isEqualTo(kept);
+
+        assertThat(ask(runner, "CLUSTER", "FOLLOW", "COPYAGAIN")).isNotEqualTo("0");
+        requireFollowing();
+        soon(() -> assertThat(copiedKeys()).isZero());
     }
 
     @Simulated

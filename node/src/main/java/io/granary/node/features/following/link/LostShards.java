@@ -1,0 +1,74 @@
+package io.granary.node.features.following.link;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.granary.node.features.following.link.UpstreamTopology.Members;
+import io.granary.slots.SlotSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Notices that slots of an upstream cluster have left a primary without their keys. The primary has then failed or vanished, and no replica
+ * has taken its place: an operator has given the slots to another node, or has created the cluster anew. A link to the new owner has no
+ * {@link Lineage}, so it would empty slots of which the cluster may have the only copy. Therefore the runner keeps the former shards, until the
+ * primary is back, or the operator allows the new copy.
+ */
+final class LostShards {
+
+    /** The shards that the links follow. */
+    @GuardedBy("this")
+    private List<UpstreamShard> followed;
+    /** The IDs of the followed shards that are lost. */
+    @GuardedBy("this")
+    private Set<String> lost = Set.of();
+
+    /** @param followed the shards of an earlier runner */
+    LostShards(List<UpstreamShard> followed) {
+        this.followed = followed;
+    }
+
+    /** Takes what the upstream says now. Returns the shards to follow, which are none as long as it has said nothing. */
+    synchronized List<UpstreamShard> next(Members now) {
+        if (now.shards().isEmpty()) {
+            return List.of();
+        }
+        Set<String> known = followed.stream().map(UpstreamShard::id).collect(Collectors.toSet());
+        Set<String> before = lost;
+        lost = followed.stream().filter(shard -> isLost(shard, before.contains(shard.id()), known, now)).map(UpstreamShard::id)
+                .collect(Collectors.toSet());
+        if (lost.isEmpty()) {
+            followed = now.shards();
+        }
+        return followed;
+    }
+
+    /** @param known the IDs of the followed shards */
+    private static boolean isLost(UpstreamShard shard, boolean wasLost, Set<String> known, Members now) {
+        if (now.alive().contains(shard.id())) {
+            return false;
+        }
+        // a script may remove a primary just after its last slot has moved to one of the others
+        boolean removed = !now.failed().contains(shard.id()) && !wasLost;
+        SlotSet left = now.shards().stream().filter(owner -> removed && known.contains(owner.id())).map(UpstreamShard::slots)
+                .reduce(shard.slots(), SlotSet::minus);
+        // an owner at one of the shard's addresses gets its link, whose lineage decides
+        return !left.isEmpty() && now.shards().stream().noneMatch(
+                owner -> (owner.id().equals(shard.id()) || shard.servers().contains(owner.primary())) && left.minus(owner.slots()).isEmpty());
+    }
+
+    synchronized List<UpstreamShard> followed() {
+        return followed;
+    }
+
+    synchronized boolean includes(UpstreamShard shard) {
+        return lost.contains(shard.id());
+    }
+
+    /** The operator allows new copies of the slots. Returns the number of lost shards. */
+    synchronized int release() {
+        Set<String> released = lost;
+        followed = followed.stream().filter(shard -> !released.contains(shard.id())).toList();
+        lost = Set.of();
+        return released.size();
+    }
+}
