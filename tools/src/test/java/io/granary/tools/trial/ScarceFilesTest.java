@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.granary.node.embedded.NodePorts;
 import io.granary.slots.tier.Programs;
 import io.granary.tools.client.Address;
+import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.granary.Run;
 import java.io.IOException;
@@ -46,7 +47,9 @@ class ScarceFilesTest extends ClusterStories {
         String otherPrimary = cluster.nodes().get(1).ask("CLUSTER", "MYID");
         TrialNode replica = cluster.replicaOf(owner);
         Address standalone = Address.local(NodePorts.next());
+        Address sentinel = Address.local(NodePorts.next());
         owner.ask("CONFIG", "SET", "standalone-port", standalone.port());
+        owner.ask("CONFIG", "SET", "sentinel-port", sentinel.port());
         limitFiles(owner, 400);
         List<Socket> workers = new ArrayList<>();
         try {
@@ -59,6 +62,9 @@ class ScarceFilesTest extends ClusterStories {
             assertThat(Run.expecting(1, failover).err()).contains("more open files", WORKERS + " clients", "nothing was changed");
             assertThatThrownBy(() -> owner.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, 0, "NODE", otherPrimary))
                     .hasMessageContaining("more open files");
+            try (Connection operator = Connection.open(sentinel, TIMEOUT_SECONDS * 1000)) {
+                assertThatThrownBy(() -> operator.call("SENTINEL", "FAILOVER", "mymaster")).hasMessageContaining("more open files");
+            }
 
             limitFiles(owner, 1000);
             replica.ask("CONFIG", "SET", "maxclients", WORKERS);

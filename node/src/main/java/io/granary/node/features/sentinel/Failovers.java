@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -62,7 +63,7 @@ final class Failovers {
         Thread.ofVirtual().name("sentinel-failover").start(() -> {
             String error = NO_REPLICA;
             try {
-                error = orderOneOf(replicas, smallReplicas(owner));
+                error = orderOneOf(replicas, problems(owner));
             } finally {
                 if (!error.isEmpty()) {
                     orders.remove(owner.id());
@@ -72,7 +73,14 @@ final class Failovers {
         });
     }
 
-    private String orderOneOf(List<NodeView> replicas, List<String> small) {
+    /** @param problems those of the owner */
+    private String orderOneOf(List<NodeView> replicas, List<Frame> problems) {
+        Optional<Frame> scarce = risks(problems, ProblemCode.FILES_SCARCE).flatMap(problem -> field(problem, "cause")).findFirst();
+        if (scarce.isPresent()) {
+            return "ERR The master " + scarce.get().text();
+        }
+        List<String> small = risks(problems, ProblemCode.REPLICA_SMALL)
+                .flatMap(problem -> field(problem, "nodes")).flatMap(involved -> involved.items().stream()).map(Frame::text).toList();
         StringBuilder error = new StringBuilder(NO_REPLICA);
         for (NodeView replica : replicas) {
             String reason = "its maxmemory is too small for the data";
@@ -90,23 +98,22 @@ final class Failovers {
         return error.toString();
     }
 
-    /** The addresses of the replicas that would evict keys as primaries. Empty if the owner does not tell its problems. */
-    private List<String> smallReplicas(NodeView owner) {
+    /** Empty if the owner does not tell them. */
+    private List<Frame> problems(NodeView owner) {
         if (Outlook.isSilent(owner)) {
             return List.of();
         }
         try (NodeConnection connection = nodes.open(owner)) {
-            if (!(connection.ask(RequestEncoder.encode("PROBLEMS")) instanceof Frame.Array(List<Frame> problems))) {
-                return List.of();
-            }
-            return problems.stream()
-                    .filter(problem -> field(problem, "code").anyMatch(code -> code.text().equals(ProblemCode.REPLICA_SMALL.label()))
-                            && field(problem, "effect").anyMatch(effect -> effect.text().equals(Effect.AT_RISK.label())))
-                    .flatMap(problem -> field(problem, "nodes")).flatMap(involved -> involved.items().stream()).map(Frame::text).toList();
+            return connection.ask(RequestEncoder.encode("PROBLEMS")) instanceof Frame.Array(List<Frame> problems) ? problems : List.of();
         } catch (IOException _) {
             // the replica will not hear from the owner either
             return List.of();
         }
+    }
+
+    private static Stream<Frame> risks(List<Frame> problems, ProblemCode code) {
+        return problems.stream().filter(problem -> field(problem, "code").anyMatch(name -> name.text().equals(code.label()))
+                && field(problem, "effect").anyMatch(effect -> effect.text().equals(Effect.AT_RISK.label())));
     }
 
     private static Stream<Frame> field(Frame map, String name) {
