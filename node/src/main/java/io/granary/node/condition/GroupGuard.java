@@ -223,6 +223,23 @@ public final class GroupGuard {
         return used + reservedBytes > most && used + unusedReserves() > most;
     }
 
+    /** As {@link MemoryGuard#wouldEvict}. */
+    boolean wouldEvict(int database, MemorySegment key, long bytes) {
+        int number = groups.of(database, key, 0, (int) key.byteSize());
+        MemoryGroup group = groups.withNumber(number);
+        if (group != null && group.limitBytes() > 0 && groups.bytes(number) + bytes > limitBytes(group) && evicts(group)) {
+            return true;
+        }
+        // the bytes that a reserve has left are counted already
+        long further = Math.clamp(excess(number) + bytes, 0, bytes);
+        return keyspace.usedMemory() + unusedReserves() + further > dataBytesMax.getAsLong()
+                && (policyOfNode != EvictionPolicy.NOEVICTION || groups.defined().stream().anyMatch(this::evicts));
+    }
+
+    private boolean evicts(MemoryGroup group) {
+        return group.policy(policyOfNode) != EvictionPolicy.NOEVICTION;
+    }
+
     long unusedReserves() {
         long sum = 0;
         for (int number = MemoryGroups.DEFAULT; number < MemoryGroups.NUMBERS; number++) {

@@ -17,6 +17,7 @@ import io.granary.node.system.HumanBytes;
 import io.granary.slots.keyspace.Eviction;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
+import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -167,6 +168,11 @@ public final class MemoryGuard {
     public boolean hasRoomFor(long bytes) {
         long most = effectiveLimit();
         return most == 0 || keyspace.usedMemory() + groups.unusedReserves() + bytes <= dataBytesMax() - most / SPARE_DIVISOR;
+    }
+
+    /** Whether a new key that takes so many bytes would exceed a limit at which this node evicts keys. Takes no lock. */
+    public boolean wouldEvict(int database, MemorySegment key, long bytes) {
+        return groups.active() ? groups.wouldEvict(database, key, bytes) : keyspace.usedMemory() + bytes > dataBytesMax() && !evictsNothing();
     }
 
     private boolean makeRoom(long nowMs) {

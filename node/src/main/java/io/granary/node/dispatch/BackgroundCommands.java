@@ -19,6 +19,7 @@ import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -160,6 +161,11 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
     /** Whether the memory limit allows further data, after keys were evicted. The caller holds no lock. */
     public boolean hasRoom() {
         return services.condition().paused() || services.memory().roomLeft(services.clock().unixMs());
+    }
+
+    /** Whether the node would evict keys after it has got a new key that takes so many bytes. */
+    public boolean wouldEvict(int database, MemorySegment key, long bytes) {
+        return services.memory().wouldEvict(database, key, bytes);
     }
 
     /** The first of these commands that {@code rename-command} has removed, or null. */

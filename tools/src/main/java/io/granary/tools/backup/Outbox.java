@@ -13,7 +13,6 @@ import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
-import io.granary.tools.cluster.Demand;
 import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import java.io.IOException;
@@ -50,8 +49,9 @@ final class Outbox implements AutoCloseable {
     private final PresentKeys present;
     private final Refusals refusals;
     private final MemoryCheck memory;
-    private Demand demand;
     private final List<Object[]> values = new ArrayList<>();
+    /** About how much memory each value will take. */
+    private final List<Long> sizes = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
     /** The keys that the node has refused since the last batch began. */
     private final Set<ByteBuffer> refused = new HashSet<>();
@@ -71,7 +71,6 @@ final class Outbox implements AutoCloseable {
         this.present = present;
         this.refusals = refusals;
         this.memory = memory;
-        demand = memory.newDemand();
     }
 
     void add(byte[] key, RdbEntry entry) throws IOException {
@@ -86,7 +85,7 @@ final class Outbox implements AutoCloseable {
             return;
         }
         values.add(restore(key, payload, entry));
-        demand.add(address, database, key, KeyCensus.bytes(key, entry));
+        sizes.add(KeyCensus.bytes(key, entry));
         if (entry.isBlessed()) {
             notes.add(new Note(key, new Object[] {"BLESS", "SET", key, "NO-EVICT"}));
         }
@@ -148,9 +147,8 @@ final class Outbox implements AutoCloseable {
      * @throws IOException if the node refuses a key for a reason that may apply to the others, too
      */
     int send() throws IOException {
-        memory.requireRoom(demand, address, connection);
-        demand = memory.newDemand();
-        List<Frame> replies = connection.callAll(values);
+        // an empty node can evict only keys that the files still have. So it may become as full as the cache that was saved
+        List<Frame> replies = memory.appliesTo(address) && memory.hadKeys(address) ? sendAsRoomAllows() : connection.callAll(values);
         int taken = 0;
         for (int i = 0; i < replies.size(); i++) {
             byte[] key = (byte[]) values.get(i)[1];
@@ -162,11 +160,24 @@ final class Outbox implements AutoCloseable {
             }
         }
         values.clear();
+        sizes.clear();
         payloads.close();
         payloads = Arena.ofConfined();
         bytes = 0;
         sendNotes();
         return taken;
+    }
+
+    private List<Frame> sendAsRoomAllows() throws IOException {
+        List<byte[]> keys = values.stream().map(value -> (byte[]) value[1]).toList();
+        List<Frame> replies = new ArrayList<>();
+        synchronized (memory.turn(address)) {
+            for (int from = 0; from < keys.size(); from = replies.size()) {
+                int count = memory.fitting(keys.subList(from, keys.size()), sizes.subList(from, keys.size()), database, address, connection);
+                replies.addAll(connection.callAll(values.subList(from, from + count)));
+            }
+        }
+        return replies;
     }
 
     /** Whether an interrupted restoration has written the key. */

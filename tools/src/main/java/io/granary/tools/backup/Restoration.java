@@ -69,10 +69,11 @@ public final class Restoration {
         memory.expectGroups(shared.settings().getOrDefault("memory-group", ""));
         if (memory.applies()) {
             Demand demand = memory.newDemand();
+            KeyCensus census = new KeyCensus(owners, demand);
             for (Backup.Part part : parts) {
-                read(part.file(), reader -> reader.read(new KeyCensus(owners, choice.within(part.slots()), demand)));
+                read(part.file(), reader -> census.add(reader, choice.within(part.slots())));
             }
-            memory.requireRoom(demand, present != PresentKeys.REFUSED);
+            memory.requireRoom(demand, census.certainShare(), present != PresentKeys.REFUSED);
         }
     }
 

@@ -1,6 +1,8 @@
 package io.granary.tools.cluster;
 
 import io.granary.node.config.MemoryGroupList;
+import io.granary.resp.Frame;
+import io.granary.resp.Frame.IntegerFrame;
 import io.granary.slots.Slot;
 import io.granary.slots.keyspace.MemoryGroup;
 import io.granary.tools.client.Access;
@@ -13,23 +15,36 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 
 /**
  * Keeps a command that puts keys into primaries from filling them. A full cache accepts each key and evicts another one, so its replies tell
  * nothing. The command therefore asks three times:
  *
  * <ol>
- *   <li>before its first step, with an estimate of all keys: {@link #requireRoom(Demand, boolean)};
- *   <li>before each batch, if the keys pass through the tool, because the estimate may be wrong and clients go on writing: {@link
- *       #requireRoom(Demand, Address, Connection)};
+ *   <li>before its first step, with an estimate of all keys: {@link #requireRoom}, or {@link #requireRoomForSlots};
+ *   <li>before each batch, if the keys pass through the tool, because the estimate may be wrong and clients go on writing: {@link #fitting};
  *   <li>at its end: {@link #evictions}.
  * </ol>
+ *
+ * <p>Keys that fit must not be refused, also if they fill a node. So the first estimate is a low one, and the batches come close to the limit.
  *
  * <p>Several threads may use a check.
  */
 public final class MemoryCheck {
 
     private static final String NO_ROOM = "the keys do not fit into the memory of their targets";
+    private static final String CONTINUES = "; the same command continues when there is room";
+
+    /** The buffers of a request count towards {@code maxmemory}, too. They take about as much as the request, within these bounds. */
+    private static final long BUFFER_BYTES_MIN = 32 << 10;
+    private static final long BUFFER_BYTES_MAX = 1 << 20;
+
+    /** A key is taken to replace itself unless its estimate is higher than this multiple of the present key. */
+    private static final int SAME_KEY_FACTOR = 2;
 
     private final Survey cluster;
     private final Access access;
@@ -40,6 +55,11 @@ public final class MemoryCheck {
     private final Map<Address, List<MemoryLimit>> limits = new HashMap<>();
 
     private final Map<Address, List<MemoryGroup>> groups = new HashMap<>();
+
+    /** The limits, as they were at the beginning, towards which keys of the command count. */
+    private final Set<MemoryLimit> filled = ConcurrentHashMap.newKeySet();
+
+    private final Map<Address, Object> turns = new ConcurrentHashMap<>();
 
     private MemoryCheck(Survey cluster, List<NodeReport> targets, Access access, boolean refuses, String alternative) {
         this.cluster = cluster;
@@ -108,29 +128,108 @@ public final class MemoryCheck {
         return new Demand(groups);
     }
 
+    /** Whether a target had keys at the beginning. Otherwise it can evict only keys of the command. */
+    public boolean hadKeys(Address target) {
+        return cluster.find(target).filter(node -> node.keys() == 0)
+                .map(node -> StandaloneReport.of(node.info()).stream().anyMatch(server -> server.keys() > 0)).orElse(true);
+    }
+
     /**
      * Requires room for all keys of a command that has not begun.
      *
+     * @param certain the share of the demand that the keys take at least
      * @param mayBePresent whether the keys may only replace those that the targets have
      */
-    public void requireRoom(Demand all, boolean mayBePresent) throws IOException {
+    public void requireRoom(Demand all, double certain, boolean mayBePresent) throws IOException {
+        requireRoom(all, limit -> Math.max(0, mayBePresent ? limit.limitBytes() : limit.bytesUntilLimit()) / certain);
+    }
+
+    /** Requires that slots leave some room at their targets, because their clients come with them. */
+    public void requireRoomForSlots(Demand all) throws IOException {
+        requireRoom(all, limit -> Math.max(0, limit.bytesUntilFull()));
+    }
+
+    private void requireRoom(Demand all, ToDoubleFunction<MemoryLimit> roomBytes) throws IOException {
         List<String> lacks = new ArrayList<>();
         for (NodeReport primary : cluster.primaries()) {
+            noteFilled(primary.address(), all);
             for (MemoryLimit limit : before(primary.address())) {
-                limit.lack(all.bytesFor(limit) - (mayBePresent ? limit.usedBytes() : 0), cluster).ifPresent(lacks::add);
+                if (limit.limitBytes() > 0 && all.bytesFor(limit) > roomBytes.applyAsDouble(limit)) {
+                    lacks.add(limit.lack(all.bytesFor(limit), cluster));
+                }
             }
         }
         requireNone(lacks, NO_ROOM + "; nothing was changed");
     }
 
-    /** Requires that a target has room for a batch now, and has evicted no keys so far. */
-    public void requireRoom(Demand batch, Address target, Connection connection) throws IOException {
-        if (appliesTo(target)) {
-            List<MemoryLimit> now = MemoryLimit.of(target, InfoText.parse(connection.text("INFO")));
-            List<String> lacks = new ArrayList<>(evictions(now));
-            now.forEach(limit -> limit.lack(batch.bytesFor(limit), cluster).ifPresent(lacks::add));
-            requireNone(lacks, NO_ROOM + "; the same command continues when there is room");
+    private void noteFilled(Address target, Demand demand) {
+        before(target).stream().filter(limit -> demand.bytesFor(limit) > 0).forEach(filled::add);
+    }
+
+    /** Requires that no target is above a limit at which it evicts keys. */
+    public void requireNoExcess() throws IOException {
+        requireNone(cluster.primaries().stream().flatMap(primary -> before(primary.address()).stream())
+                .flatMap(limit -> limit.excess(cluster).stream()).toList(), NO_ROOM + "; nothing was changed");
+    }
+
+    /** A thread holds this monitor from {@link #fitting} until the target has the keys. Otherwise several threads would share one room. */
+    public Object turn(Address target) {
+        return turns.computeIfAbsent(target, _ -> new Object());
+    }
+
+    /**
+     * How many of the first keys of a batch a target can take now.
+     *
+     * @param sizes about how much memory each key will take
+     * @param connection to the target, with the database of the keys
+     * @throws IOException if not even one key fits, or the target has evicted keys
+     */
+    public int fitting(List<byte[]> keys, List<Long> sizes, int database, Address target, Connection connection) throws IOException {
+        Demand batch = demand(keys, sizes, database, target);
+        noteFilled(target, batch);
+        List<MemoryLimit> now = requireNoEvictions(target, connection);
+        if (lacks(batch, now).isEmpty()) {
+            return keys.size();
         }
+        List<Long> growth = growth(keys, sizes, connection);
+        for (int count = keys.size(); ; count /= 2) {
+            List<String> lacks = lacks(demand(keys.subList(0, count), growth, database, target), now);
+            if (lacks.isEmpty() || count == 1) {
+                requireNone(lacks, NO_ROOM + CONTINUES);
+                return count;
+            }
+        }
+    }
+
+    private Demand demand(List<byte[]> keys, List<Long> sizes, int database, Address target) {
+        Demand demand = newDemand();
+        for (int i = 0; i < keys.size(); i++) {
+            demand.add(target, database, keys.get(i), sizes.get(i));
+        }
+        return demand;
+    }
+
+    private List<String> lacks(Demand batch, List<MemoryLimit> now) {
+        return now.stream().filter(limit -> {
+            long bytes = batch.bytesFor(limit);
+            return bytes > 0 && bytes + Math.clamp(bytes, BUFFER_BYTES_MIN, BUFFER_BYTES_MAX) > limit.bytesUntilLimit();
+        }).map(limit -> limit.lack(batch.bytesFor(limit), cluster)).toList();
+    }
+
+    /** The sizes without those of the keys that the target has with the same names. */
+    private static List<Long> growth(List<byte[]> keys, List<Long> sizes, Connection target) throws IOException {
+        List<Frame> replies = target.callAll(keys.stream().map(key -> new Object[] {"MEMORY", "USAGE", key}).toList());
+        return IntStream.range(0, keys.size()).mapToObj(i -> {
+            long present = replies.get(i) instanceof IntegerFrame(long bytes) ? bytes : 0;
+            return sizes.get(i) <= SAME_KEY_FACTOR * present ? 0 : sizes.get(i) - present;
+        }).toList();
+    }
+
+    /** Requires that a target has evicted no keys so far. Returns its present limits. */
+    public List<MemoryLimit> requireNoEvictions(Address target, Connection connection) throws IOException {
+        List<MemoryLimit> now = MemoryLimit.of(target, InfoText.parse(connection.text("INFO")));
+        requireNone(evictions(now), NO_ROOM + CONTINUES);
+        return now;
     }
 
     private void requireNone(List<String> lacks, String refusal) throws IOException {
@@ -139,11 +238,18 @@ public final class MemoryCheck {
         }
     }
 
-    /** A text for each target that has evicted keys since the check was made. */
+    /** A text for each target that has evicted keys since the check was made, or is about to evict keys of the command. */
     public List<String> evictions() {
         List<Address> limited = cluster.primaries().stream().map(NodeReport::address)
                 .filter(target -> before(target).stream().anyMatch(limit -> limit.limitBytes() > 0)).toList();
-        return Survey.of(limited, access).answering().stream().flatMap(target -> evictions(MemoryLimit.of(target)).stream()).toList();
+        List<String> texts = new ArrayList<>();
+        for (NodeReport target : Survey.of(limited, access).answering()) {
+            List<MemoryLimit> now = MemoryLimit.of(target);
+            List<String> evictions = evictions(now);
+            texts.addAll(evictions.isEmpty()
+                    ? now.stream().filter(this::isFilled).flatMap(limit -> limit.excess(cluster).stream()).toList() : evictions);
+        }
+        return texts;
     }
 
     private List<String> evictions(List<MemoryLimit> now) {
@@ -157,11 +263,16 @@ public final class MemoryCheck {
         return Math.max(0, now.evictedKeys() - now.in(before(now.node())).map(MemoryLimit::evictedKeys).orElse(0L));
     }
 
-    /** A cache that was full at the beginning gets no keys from the command, and evicts for its own clients. */
+    private boolean isFilled(MemoryLimit now) {
+        return now.in(before(now.node())).filter(filled::contains).isPresent();
+    }
+
+    /** A cache that was full at the beginning, and gets no keys from the command, evicts for its own clients. */
     private boolean evictsAnyway(MemoryLimit now) {
         List<List<MemoryLimit>> nodes = now.clusterWide()
                 ? cluster.primaries().stream().map(MemoryLimit::of).toList() : List.of(before(now.node()));
-        return refuses && nodes.stream().flatMap(ofNode -> now.in(ofNode).stream()).anyMatch(limit -> limit.freeBytes() <= 0);
+        return refuses && !isFilled(now)
+                && nodes.stream().flatMap(ofNode -> now.in(ofNode).stream()).anyMatch(limit -> limit.bytesUntilFull() <= 0);
     }
 
     /** Requires that no target has evicted keys. */

@@ -22,8 +22,11 @@ public record MemoryLimit(
     /** Stands for {@code maxmemory} in place of the name of a group. */
     static final String WHOLE_NODE = "";
 
-    /** The share of a limit that a command may fill. The rest is for the writes of clients, and for errors of estimates. */
+    /** The share of a limit from which a node counts as full. */
     private static final double FULL = 0.95;
+
+    /** A cache under load is a little above its limit now and then. */
+    private static final double OVERFULL = 1.01;
 
     /** An advice raises a limit at least by this factor. */
     private static final double RAISE_MIN = 1.25;
@@ -35,8 +38,6 @@ public record MemoryLimit(
     /** The limits in a reply to INFO, {@code maxmemory} first. */
     static List<MemoryLimit> of(Address node, InfoText info) {
         List<MemoryLimit> limits = new ArrayList<>();
-        limits.add(new MemoryLimit(node, WHOLE_NODE, usedBytes(info), Math.max(0, info.number("maxmemory")),
-                !info.text("maxmemory_policy").equals(NO_EVICTION), info.number("evicted_keys"), false));
         info.fields().forEach((field, text) -> {
             if (field.startsWith(GROUP_FIELD)) {
                 InfoText parts = InfoText.parse(text.replace('=', ':').replace(',', '\n'));
@@ -44,6 +45,10 @@ public record MemoryLimit(
                         !parts.text("policy").equals(NO_EVICTION), parts.number("evicted"), parts.text("scope").equals("cluster")));
             }
         });
+        // a node that is full evicts keys of its groups, whatever its own policy is
+        boolean evicts = !info.text("maxmemory_policy").equals(NO_EVICTION) || limits.stream().anyMatch(MemoryLimit::evicts);
+        limits.addFirst(new MemoryLimit(
+                node, WHOLE_NODE, usedBytes(info), Math.max(0, info.number("maxmemory")), evicts, info.number("evicted_keys"), false));
         return limits;
     }
 
@@ -64,14 +69,19 @@ public record MemoryLimit(
         return Math.max(0, info.number("used_memory") - others);
     }
 
-    /** How many further bytes a command may put into a node with a {@code maxmemory}. */
+    /** How many further bytes a node with a {@code maxmemory} takes until it counts as full. */
     public static long freeBytes(NodeReport node) {
-        return Math.max(0, of(node).getFirst().freeBytes());
+        return Math.max(0, of(node).getFirst().bytesUntilFull());
     }
 
     /** Negative if the limit is nearly reached. */
-    long freeBytes() {
+    long bytesUntilFull() {
         return limitBytes == 0 ? Long.MAX_VALUE : (long) (limitBytes * FULL) - usedBytes;
+    }
+
+    /** Negative if the limit is exceeded. */
+    long bytesUntilLimit() {
+        return limitBytes == 0 ? Long.MAX_VALUE : limitBytes - usedBytes;
     }
 
     /** The limit with the same name among those of a node. */
@@ -79,11 +89,17 @@ public record MemoryLimit(
         return limits.stream().filter(other -> other.group.equals(group)).findFirst();
     }
 
-    /** Why so many further bytes do not fit, and how to raise the limit; empty if they fit. */
-    Optional<String> lack(long arrivingBytes, Survey cluster) {
-        return arrivingBytes <= Math.max(0, freeBytes()) ? Optional.empty()
-                : Optional.of(node + " uses " + ByteSize.text(usedBytes) + " and would get " + ByteSize.text(arrivingBytes) + ", but " + name()
-                        + " is " + ByteSize.text(limitBytes) + ". " + advice(usedBytes + arrivingBytes, cluster));
+    /** Says that so many further bytes do not fit, and how to raise the limit. */
+    String lack(long arrivingBytes, Survey cluster) {
+        return node + " uses " + ByteSize.text(usedBytes) + " and would get " + ByteSize.text(arrivingBytes) + ", but " + name() + " is "
+                + ByteSize.text(limitBytes) + ". " + advice(usedBytes + arrivingBytes, cluster);
+    }
+
+    /** Says that the node is above this limit, and how to raise it; empty if it is not, or evicts no keys. */
+    Optional<String> excess(Survey cluster) {
+        return !evicts || limitBytes == 0 || usedBytes <= limitBytes * OVERFULL ? Optional.empty()
+                : Optional.of(node + " uses " + ByteSize.text(usedBytes) + ", but " + name() + " is " + ByteSize.text(limitBytes) + ". "
+                        + advice(usedBytes, cluster));
     }
 
     /**
@@ -101,7 +117,7 @@ public record MemoryLimit(
         Optional<MemoryLimit> theirs = primary.reachable() ? in(of(primary)) : Optional.empty();
         long bytes = theirs.map(MemoryLimit::usedBytes).orElse(usedBytes);
         // a full cache is a little above its limit now and then, and its replicas are no smaller for that
-        boolean fits = theirs.map(other -> (other.limitBytes > 0 && other.limitBytes <= limitBytes) || bytes <= limitBytes * FULL)
+        boolean fits = theirs.map(other -> (other.limitBytes > 0 && other.limitBytes <= limitBytes) || bytes <= limitBytes)
                 .orElse(bytes * FULL <= limitBytes);
         return fits ? Optional.empty() : Optional.of("the data of " + primary.address() + " (" + ByteSize.text(bytes) + ") do not fit into "
                 + node + ", because " + name() + " is " + ByteSize.text(limitBytes) + ". As a primary, it would "

@@ -1,8 +1,11 @@
 package io.granary.tools.following;
 
+import io.granary.tools.cluster.DataSample;
 import io.granary.tools.cluster.Demand;
+import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.Survey;
+import java.io.IOException;
 import java.util.OptionalLong;
 
 /**
@@ -19,6 +22,25 @@ public record Room(long dataBytes, OptionalLong freeBytes) {
         return new Room(dataBytes, cluster.primaries().stream()
                 .filter(node -> node.maxMemory() > 0 && Demand.share(node, standaloneServer) > 0)
                 .mapToLong(node -> (long) (MemoryLimit.freeBytes(node) / Demand.share(node, standaloneServer))).min());
+    }
+
+    /**
+     * Requires room for the keys of an upstream. A node evicts no key that it follows, and waits for room instead. So an empty cluster is
+     * refused only if it is certainly too small. But a node does evict its other keys.
+     */
+    public static void require(Upstream upstream, Survey cluster, int standaloneServer, MemoryCheck memory) throws IOException {
+        double bytes = 0;
+        double leastBytes = 0;
+        for (UpstreamPrimary primary : upstream.primaries()) {
+            long ofPrimary = MemoryLimit.dataBytes(primary.info());
+            bytes += ofPrimary;
+            leastBytes += ofPrimary * DataSample.certainShare(primary.connection(), primary.info());
+        }
+        boolean atRisk = cluster.primaries().stream()
+                .anyMatch(node -> Demand.share(node, standaloneServer) > 0 && memory.hadKeys(node.address()));
+        Demand demand = memory.newDemand();
+        demand.spread(cluster, standaloneServer, (long) bytes);
+        memory.requireRoom(demand, atRisk || bytes == 0 ? 1 : leastBytes / bytes, false);
     }
 
     public boolean isEnough() {

@@ -10,6 +10,7 @@ import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.RedisUri;
 import io.granary.tools.cluster.ClusterUnhealthy;
+import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.following.Findings;
@@ -63,6 +64,9 @@ final class FollowCommand implements Callable<Integer> {
     private boolean dryRun;
 
     @Mixin
+    private MemoryOption limits = new MemoryOption();
+
+    @Mixin
     private ClusterOptions options = new ClusterOptions();
 
     @Override
@@ -86,11 +90,10 @@ final class FollowCommand implements Callable<Integer> {
             options.screen().print(facts);
             return ExitCode.FAILED;
         }
-        if (!dryRun) {
-            follow(order, survey, facts);
-        }
+        boolean ok = dryRun || follow(order, access, survey, facts);
+        facts.put("ok", ok);
         options.screen().print(facts);
-        return ExitCode.OK;
+        return ok ? ExitCode.OK : ExitCode.FAILED;
     }
 
     /** The nodes connect to the address that the user has typed. */
@@ -172,7 +175,7 @@ final class FollowCommand implements Callable<Integer> {
                 ? "the cluster has no maxmemory" : "maxmemory of the cluster leaves room for " + Table.size(room.freeBytes().getAsLong()));
     }
 
-    /** Only a warning: Granary may need less memory than the old server, and a node that follows waits for room instead of evicting keys. */
+    /** Only a warning, because Granary may need less memory than the old server. {@link Room#require} decides. */
     private void tell(Room room, Map<String, Object> facts) {
         facts.put("dataBytes", room.dataBytes());
         room.freeBytes().ifPresent(bytes -> facts.put("freeBytes", bytes));
@@ -232,7 +235,8 @@ final class FollowCommand implements Callable<Integer> {
         return Suggestion.of(command.toArray(String[]::new));
     }
 
-    private void follow(Follower.Order order, Survey survey, Map<String, Object> facts) throws IOException {
+    /** Returns false if the nodes have evicted other keys for the copy. */
+    private boolean follow(Follower.Order order, Access access, Survey survey, Map<String, Object> facts) throws IOException {
         Screen screen = options.screen();
         String node = words.size() > 1 ? words.getLast() : survey.primaries().getFirst().address().toString();
         try (Follower follower = new Follower(survey, options.access())) {
@@ -242,6 +246,12 @@ final class FollowCommand implements Callable<Integer> {
                         + Suggestion.of("following", node)
                         + "; to end this: " + Suggestion.of("following", node, "--stop"));
             }
+            MemoryCheck memory = limits.check(survey, options);
+            if (memory.applies()) {
+                try (Upstream upstream = Upstream.open(order.source(), access)) {
+                    Room.require(upstream, survey, standaloneServer, memory);
+                }
+            }
             follower.start(order, options.patientAccess());
             FollowState state = new CopyProgress(follower, screen, node).await();
             screen.say(screen.good("The cluster follows " + order.source()) + ": " + Table.counted(state.keys(), "key", "keys")
@@ -249,6 +259,7 @@ final class FollowCommand implements Callable<Integer> {
             screen.say("To move your applications: " + Suggestion.of("take-over", node));
             facts.put("keys", state.keys());
             facts.put("state", state.document());
+            return limits.tellEvictions(memory, screen);
         }
     }
 }

@@ -26,8 +26,13 @@ final class MemoryOption {
 
     /** Warns of evictions. Returns false if there were some that the operator has not allowed. */
     boolean tellEvictions(MemoryCheck check, Screen screen) {
+        return hasKeptAll(check, screen) || ignored;
+    }
+
+    /** Warns of evictions. Returns whether there were none. */
+    static boolean hasKeptAll(MemoryCheck check, Screen screen) {
         List<String> evictions = check.evictions();
         evictions.forEach(eviction -> screen.warn("granary: keys are lost: " + eviction));
-        return ignored || evictions.isEmpty();
+        return evictions.isEmpty();
     }
 }

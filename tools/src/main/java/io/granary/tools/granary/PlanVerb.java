@@ -101,7 +101,7 @@ final class PlanVerb {
             for (Move move : plan.moves()) {
                 demand.addSlots(survey.find(move.source()).orElseThrow(), survey.find(move.target()).orElseThrow(), bytes.sum(move.ranges()));
             }
-            memory.requireRoom(demand, false);
+            memory.requireRoomForSlots(demand);
         }
     }
 

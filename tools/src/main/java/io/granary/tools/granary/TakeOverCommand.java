@@ -37,6 +37,9 @@ final class TakeOverCommand implements Callable<Integer> {
     private boolean writersStopped;
 
     @Mixin
+    private MemoryOption limits = new MemoryOption();
+
+    @Mixin
     private ClusterOptions options = new ClusterOptions();
 
     @Override
@@ -55,6 +58,8 @@ final class TakeOverCommand implements Callable<Integer> {
                 throw new ClusterUnhealthy("the cluster still copies the keys of " + state.source()
                         + "; granary following shows how far it is");
             }
+            // the limits of memory groups apply to the copied keys only from now on
+            limits.check(survey, options).requireNoExcess();
             requireShortLag(follower);
             try {
                 tell(state.source(), follower.takeOver(writersStopped, options.patientAccess()));

@@ -15,7 +15,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -41,9 +40,6 @@ final class UndoCommand implements Callable<Integer> {
 
     @Option(names = {"--dry-run", "-n"}, description = "only show how many keys can come back")
     private boolean dryRun;
-
-    @Mixin
-    private MemoryOption limits = new MemoryOption();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -98,8 +94,8 @@ final class UndoCommand implements Callable<Integer> {
                 return tellDeleted(Stream.concat(before.stream(), spare.stream()).toList());
             }
             Survey targets = primaries.isEmpty() ? Survey.withServers(seeds.addresses(), options.access()) : survey;
-            MemoryCheck memory = limits.check(targets, options);
-            requireRoom(memory, targets, Stream.concat(before.stream(), spare.stream()).toList(), links);
+            MemoryCheck memory = MemoryCheck.of(targets, targets.primaries(), options.access(), "Raise the limits");
+            requireRoom(memory, targets, spare, links);
             Map<Address, Status> done = new LinkedHashMap<>();
             before.forEach(each -> done.put(each.node(), begin(each, links)));
             done.replaceAll((_, begun) -> end(begun, links));
@@ -110,24 +106,19 @@ final class UndoCommand implements Callable<Integer> {
                 done.merge(each.node(), sent, Status::then);
             }
             forgetCopies(done.values(), seeds.survey(options.access()), links);
-            return tell(List.copyOf(done.values()), survey.command("restore", "FOLDER"), limits.tellEvictions(memory, options.screen()));
+            return tell(List.copyOf(done.values()), survey.command("restore", "FOLDER"), MemoryOption.hasKeptAll(memory, options.screen()));
         }
     }
 
-    /** Clients may have filled the memory again since the flush. The keys are taken to return to the shard that has kept them. */
-    private static void requireRoom(MemoryCheck memory, Survey survey, List<Status> keepers, Links links) throws IOException {
-        if (!memory.applies()) {
-            return;
-        }
+    /** Clients may have filled the memory again since the flush. A primary checks its own keys one by one, but not those of a replica. */
+    private static void requireRoom(MemoryCheck memory, Survey survey, List<Status> replicas, Links links) throws IOException {
         Demand demand = memory.newDemand();
-        for (Status keeper : keepers) {
-            Optional<NodeReport> primary = survey.find(keeper.node())
-                    .flatMap(node -> node.isPrimary() ? Optional.of(node) : survey.find(node.self().primaryId()));
-            if (keeper.deleted() > 0 && primary.isPresent()) {
-                demand.add(primary.get().address(), Status.number(Replies.map(links.call(keeper.node(), "UNDO", "STATUS")), "deleted_bytes"));
-            }
+        for (Status replica : replicas) {
+            long bytes = Status.number(Replies.map(links.call(replica.node(), "UNDO", "STATUS")), "deleted_bytes");
+            survey.find(replica.node()).flatMap(node -> survey.find(node.self().primaryId()))
+                    .ifPresent(primary -> demand.add(primary.address(), bytes));
         }
-        memory.requireRoom(demand, false);
+        memory.requireRoom(demand, 1, false);
     }
 
     private static List<Status> ask(List<Address> nodes, Links links) {

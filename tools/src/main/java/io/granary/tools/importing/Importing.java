@@ -9,6 +9,7 @@ import io.granary.tools.backup.Refusals;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.cluster.DataSample;
 import io.granary.tools.cluster.Demand;
 import io.granary.tools.cluster.InfoText;
 import io.granary.tools.cluster.Links;
@@ -90,11 +91,13 @@ public final class Importing implements AutoCloseable {
         return source.databases().values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** Requires that the keys fit into the memory of the cluster, if they take as much as at the server. */
+    /** Fails if the keys certainly do not fit into the memory of the cluster. */
     public void requireRoom() throws IOException {
-        Demand demand = memory.newDemand();
-        demand.spread(target.survey(), style.standaloneServer + 1, size() == 0 ? 0 : MemoryLimit.dataBytes(info()));
-        memory.requireRoom(demand, style.copy || style.replace);
+        if (memory.applies() && size() > 0) {
+            Demand demand = memory.newDemand();
+            demand.spread(target.survey(), style.standaloneServer + 1, MemoryLimit.dataBytes(info()));
+            memory.requireRoom(demand, DataSample.certainShare(source.connection(), info()), style.copy || style.replace);
+        }
     }
 
     /** The keys that the cluster has refused. */
@@ -190,6 +193,21 @@ public final class Importing implements AutoCloseable {
     // ---- a batch
 
     private void send(List<byte[]> keys, int database) throws IOException {
+        for (int from = 0; from < keys.size(); ) {
+            int count = fitting(keys.subList(from, keys.size()), database);
+            sendFitting(keys.subList(from, from + count), database);
+            from += count;
+        }
+    }
+
+    /** How many of the first keys their owner can take. The server deletes a key that has arrived, so an evicted key would exist nowhere. */
+    private int fitting(List<byte[]> keys, int database) throws IOException {
+        Target.Place place = target.place(keys.getFirst(), database);
+        return memory.appliesTo(place.node())
+                ? memory.fitting(keys, source.sizes(keys), database, place.node(), target.line(place).connection()) : keys.size();
+    }
+
+    private void sendFitting(List<byte[]> keys, int database) throws IOException {
         Batch batch = new Batch(keys, database, Set.of());
         batch.send();
         if (batch.moved) {
@@ -197,6 +215,8 @@ public final class Importing implements AutoCloseable {
         }
         // one by one, so that a key that changes all the time does not hold up the others
         for (byte[] key : batch.left) {
+            // the key may have another owner now
+            fitting(List.of(key), database);
             Batch one = new Batch(List.of(key), database, batch.placed);
             one.send();
             for (int i = 1; i < ATTEMPTS_MAX && !one.left.isEmpty(); i++) {
@@ -245,7 +265,6 @@ public final class Importing implements AutoCloseable {
             moved = false;
             Target.Place place = target.place(keys.getFirst(), database);
             Target.Line line = target.line(place);
-            requireRoom(place, line);
             noteNewKeys(line);
             List<byte[]> sent = new ArrayList<>();
             List<byte[]> gone = new ArrayList<>();
@@ -281,18 +300,6 @@ public final class Importing implements AutoCloseable {
             } else {
                 placed.addAll(arrived);
                 left.addAll(arrived);
-            }
-        }
-
-        /** The server deletes the keys that have arrived, so a key that the cluster evicts would exist nowhere. */
-        private void requireRoom(Target.Place place, Target.Line line) throws IOException {
-            if (memory.appliesTo(place.node())) {
-                Demand demand = memory.newDemand();
-                List<Long> sizes = source.sizes(keys);
-                for (int i = 0; i < keys.size(); i++) {
-                    demand.add(place.node(), database, keys.get(i), sizes.get(i));
-                }
-                memory.requireRoom(demand, place.node(), line.connection());
             }
         }
 

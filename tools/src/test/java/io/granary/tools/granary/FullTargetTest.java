@@ -12,10 +12,12 @@ import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.MemoryCheck;
+import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,7 +41,7 @@ class FullTargetTest extends EmbeddedStories {
     }
 
     private static EmbeddedCluster server(String prefix) throws IOException {
-        EmbeddedCluster server = EmbeddedCluster.unformed(1, "--cluster-enabled", "no");
+        EmbeddedCluster server = EmbeddedCluster.unformed(1, "--cluster-enabled", "no", "--repl-diskless-sync-delay", "0");
         fill(server.node(0), prefix);
         return server;
     }
@@ -135,11 +137,105 @@ class FullTargetTest extends EmbeddedStories {
         tell(0, "FLUSHALL");
         fill(cluster.node(0), "new:");
 
-        String refusal = Run.expecting(1, "undo", any).err().strip();
-        assertThat(refusal).contains("nothing was changed");
-        Run.following(refusal);
+        assertThat(Run.expecting(1, "undo", any).err()).contains("other keys would be evicted", "Repeat the command");
+        tell(0, "CONFIG", "SET", "maxmemory", "20mb", "memory-group", "old pattern old:* limit 5mb");
+        assertThat(Run.expecting(1, "undo", any).err()).contains("other keys would be evicted");
+        tell(0, "CONFIG", "SET", "memory-group", "");
         Run.expecting(0, "undo", any);
         assertThat(keys(cluster.node(0))).isEqualTo(2 * KEYS);
+    }
+
+    @Test
+    void anUndoNeedsNoRoomForKeysThatWereWrittenAgain() throws IOException {
+        String any = startCache(1, "0");
+        fill(cluster.node(0), "key:");
+        limitToTheKeys();
+        tell(0, "FLUSHALL");
+        fill(cluster.node(0), "key:");
+
+        assertThat(Run.expecting(0, "undo", any).out()).contains(KEYS + " other keys were written since");
+    }
+
+    /** Makes the first node 97 % full. */
+    private String limitToTheKeys() throws IOException {
+        String limit = Long.toString(report().limitedBytes() * 100 / 97);
+        tell(0, "CONFIG", "SET", "maxmemory", limit);
+        return limit;
+    }
+
+    private NodeReport report() throws IOException {
+        return Survey.of(List.of(Address.parse(cluster.node(0).address())), ACCESS).primaries().getFirst();
+    }
+
+    @Test
+    void theKeysOfAFullCacheFitIntoACacheOfTheSameSize() throws IOException {
+        String any = startCache(1, "0");
+        fill(cluster.node(0), "key:");
+        String limit = limitToTheKeys();
+        Run.expecting(0, "backup", any, folder.toString());
+
+        Run.expecting(0, "restore", any, folder.toString(), "--replace");
+        assertThat(keys(cluster.node(0))).isEqualTo(KEYS);
+
+        cluster.close();
+        Run.expecting(0, "restore", startCache(1, limit), folder.toString());
+        assertThat(keys(cluster.node(0))).isEqualTo(KEYS);
+
+        cluster.close();
+        try (EmbeddedCluster old = server("key:")) {
+            Run.expecting(0, "import", startCache(1, limit), "--from", old.node(0).address());
+        }
+        assertThat(keys(cluster.node(0))).isEqualTo(KEYS);
+    }
+
+    /** With small keys, the first estimate cannot decide so close to the limit. */
+    @Test
+    void aRestorationThatNearlyFitsEvictsNoOtherKeyAndNeverLosesKeysSilently() throws IOException {
+        String any = startCache(1, "0");
+        long empty = report().limitedBytes();
+        try (Connection connection = Connection.open(Address.parse(any), ACCESS)) {
+            connection.callAll(IntStream.range(0, 10_000).mapToObj(i -> new Object[] {"SET", "{a}" + i, "v".repeat(40)}).toList());
+        }
+        long data = report().limitedBytes() - empty;
+        long tooLittle = data * 9 / 10;
+        Run.expecting(0, "backup", any, folder.toString());
+
+        tell(0, "CONFIG", "SET", "maxmemory", Long.toString(empty + data + tooLittle));
+        assertThat(Run.expecting(1, "restore", any, folder.toString(), "--prefix", "old:").err()).contains("the same command continues");
+        assertThat(report().info().number("evicted_keys")).isZero();
+
+        cluster.close();
+        String small = startCache(1, Long.toString(empty + tooLittle));
+        assertThat(Run.expecting(1, "restore", small, folder.toString()).err()).contains("keys are lost");
+    }
+
+    @Test
+    void aClusterFollowsOnlyAServerThatFitsBesideItsKeys() throws IOException {
+        String any = startCache(1, "4mb");
+        try (EmbeddedCluster old = server("old:")) {
+            assertThat(Run.expecting(1, "follow", old.node(0).address(), any).err()).contains("nothing was changed");
+
+            tell(0, "CONFIG", "SET", "maxmemory", "10mb");
+            fill(cluster.node(0), "key:");
+            String refusal = Run.expecting(1, "follow", old.node(0).address(), any, "--standalone-server", "1").err().strip();
+            assertThat(refusal).contains("nothing was changed");
+            assertThat(Run.expecting(0, "follow", old.node(0).address(), any, "--standalone-server", "1", "--ignore-maxmemory").err())
+                    .contains(any + " has evicted ");
+        }
+    }
+
+    @Test
+    void aTakeOverWaitsUntilTheKeysFitIntoTheirMemoryGroup() throws IOException {
+        String any = startCache(1, "0");
+        tell(0, "CONFIG", "SET", "memory-group", SMALL_GROUP);
+        try (EmbeddedCluster old = server("small:")) {
+            Run.expecting(0, "follow", old.node(0).address(), any);
+            assertThat(Run.expecting(1, "take-over", any).err()).contains("the limit of its memory group small is 1.00M");
+            tell(0, "CONFIG", "SET", "memory-group", SMALL_GROUP.replace("1mb", "7mb"));
+            Run.expecting(0, "take-over", any);
+        }
+        // the node deletes its own keys of the following a moment later
+        await().until(() -> keys(cluster.node(0)) == KEYS);
     }
 
     @Test

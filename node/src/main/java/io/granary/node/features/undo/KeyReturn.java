@@ -187,6 +187,10 @@ final class KeyReturn {
             stop("the memory is full");
             return "";
         }
+        // a group may look emptier than it is
+        if (keyspace.groups().active() && keyspace.isRegrouping()) {
+            return "the node is still counting the keys of its changed memory groups";
+        }
         int database = table.store().database();
         if (database < 0) {
             stop("the node has other data now");
@@ -213,6 +217,10 @@ final class KeyReturn {
                 return;
             }
             if (!isExpired(table.store(), record)) {
+                if (needsEviction(table.store(), record, commands)) {
+                    stop("the memory is full, and other keys would be evicted. Raise maxmemory, or the limit of the memory group");
+                    return;
+                }
                 Request request = InternalRequests.of(arena, arguments(table.store(), record, arena).toArray(MemorySegment[]::new));
                 bytes += request.size();
                 String refusal = commands.repeat(restore, request);
@@ -226,6 +234,13 @@ final class KeyReturn {
             }
             table.freeFirst();
         }
+    }
+
+    /** A key that a client has written since needs no room, because it stays as it is. */
+    private static boolean needsEviction(SlotStore store, long record, BackgroundCommands commands) {
+        MemorySegment key = store.memory().asSlice(store.keyOffset(record), store.keyLength(record));
+        return commands.wouldEvict(store.database(), key, store.memoryUsage(record))
+                && store.find(key, 0, store.keyLength(record)) == SlotStore.NONE;
     }
 
     // ---- keys of slots that belong to another node now
