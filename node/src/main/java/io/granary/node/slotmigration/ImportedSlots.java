@@ -89,28 +89,27 @@ final class ImportedSlots {
     }
 
     private void announceEnd(String job) {
-        if (told.remove(job) != null) {
-            tellEnd(job);
+        if (told.containsKey(job) && tellEnd(job)) {
+            told.remove(job);
         }
     }
 
-    private void tellEnd(String job) {
-        if (services.changes().await()) {
-            tell(() -> effects.request(Effects.NO_DATABASE, 5)
-                    .arg("CLUSTER").arg("SYNCSLOTS").arg("IMPORTED").arg("NAME").arg(job));
-        }
+    /** Returns false if this node is no primary any more. */
+    private boolean tellEnd(String job) {
+        return services.changes().await() && tell(() -> effects.request(Effects.NO_DATABASE, 5)
+                .arg("CLUSTER").arg("SYNCSLOTS").arg("IMPORTED").arg("NAME").arg(job));
     }
 
     /**
      * Appends a request to the replication log, and ends the change that the caller has begun. The lock of a slot is held meanwhile, so
-     * this node cannot stop being a primary.
+     * this node cannot stop being a primary. Returns false if it is a replica already.
      */
-    private synchronized void tell(Runnable request) {
+    private synchronized boolean tell(Runnable request) {
         StripeLock lock = keyspace.stripe(0);
         lock.lock();
         try {
             if (!propagation.active() || services.condition().replica()) {
-                return;
+                return !services.condition().replica();
             }
             request.run();
             propagation.append(effects);
@@ -120,22 +119,18 @@ final class ImportedSlots {
             services.changes().end();
         }
         propagation.wake();
+        return true;
     }
 
-    /** Removes the data of a migration. On a replica, the primary removes it. */
+    /**
+     * Removes the data of a migration. If this node is replaced before it has done so, its successor removes the data. Like the other
+     * replicas, this node then tracks the import until the stream tells its end.
+     */
     void remove(MigrationJob.Plan plan) {
-        if (services.condition().replica()) {
-            leaveToSuccessor(plan);
-        } else {
+        if (!services.condition().replica()) {
             services.cluster().deleteKeys(plan.slots().toArray());
             announceEnd(plan.name());
-            keyspace.hidden().remove(plan.slots());
         }
-        forget(plan.name());
-    }
-
-    /** This node was replaced during its import. Like the other replicas, it tracks the import until the stream tells its end. */
-    private void leaveToSuccessor(MigrationJob.Plan plan) {
         // atomic, because the end may arrive at this moment
         told.compute(plan.name(), (job, slots) -> {
             if (slots == null) {
@@ -145,6 +140,7 @@ final class ImportedSlots {
             }
             return null;
         });
+        forget(plan.name());
     }
 
     /** Makes the gossip machine forget an import. Tries again if the machine is busy. */

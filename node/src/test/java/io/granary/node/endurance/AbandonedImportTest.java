@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.slotmigration.SlotMigrations;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Consumer;
 
 class AbandonedImportTest {
 
@@ -27,9 +29,23 @@ class AbandonedImportTest {
         }
     }
 
-    /** The successor removes no keys while the cluster is down. So the first target has to remember them until it leads again. */
     @Simulated
     void aTargetThatIsReplacedHidesTheIncompleteKeysUntilTheyAreRemoved() {
+        replaceTargetTwice(_ -> { });
+    }
+
+    /** The import times out while writes are paused, so its deletion waits. */
+    @Simulated
+    void aTargetThatIsReplacedDuringItsCleanUpHidesTheIncompleteKeys() {
+        replaceTargetTwice(target -> {
+            assertThat(target.accepts("CLIENT", "PAUSE", "1000", "WRITE")).isTrue();
+            assertThat(target.accepts("CONFIG", "SET", "repl-timeout", "1")).isTrue();
+            Pause.ms(2 * SlotMigrations.PERIOD_MS);
+        });
+    }
+
+    /** The successor removes no keys while the cluster is down. So the first target has to remember them until it leads again. */
+    private static void replaceTargetTwice(Consumer<DurableNode> beforeFailover) {
         try (DurableCluster cluster = new DurableCluster(1000)) {
             DurableNode replica = cluster.newReplica("R2", cluster.p2);
             cluster.awaitCountedReplicas();
@@ -39,12 +55,13 @@ class AbandonedImportTest {
             cluster.awaitAbsenceOf(List.of(cluster.p1));
 
             int index = Simulation.lines().size();
+            beforeFailover.accept(cluster.p2);
             assertThat(replica.accepts("CLUSTER", "FAILOVER")).isTrue();
-            DurableCluster.awaitLogged("finished. State: failed", index);
+            DurableCluster.awaitLogged("finished. State: ", index);
             assertThat(keysOfSlot(cluster.p2)).isEqualTo("1");
             assertThat(cluster.p2.ask("DBSIZE")).isEqualTo("0");
 
-            cluster.await("P2 is in sync", cluster.p2::isInSync);
+            cluster.await("P2 is in sync", () -> !cluster.p2.view().myself().isPrimary() && cluster.p2.isInSync());
             assertThat(cluster.p2.accepts("CLUSTER", "FAILOVER")).isTrue();
             cluster.await("P2 leads again", () -> cluster.p2.view().myself().isPrimary());
             cluster.p1.start();
