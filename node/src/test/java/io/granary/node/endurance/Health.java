@@ -29,12 +29,17 @@ record Health(List<Integer> ports) {
      * quorum, it also knows that it counts, because the primary tells that in its log.
      */
     boolean isInStep() {
-        return isInStep(true);
+        return isInStep(ports.stream().noneMatch(Health::needsZones));
     }
 
     /** As {@link #isInStep}, but one counted replica is enough. With {@code cluster-write-quorum zones}, some replicas never count. */
     boolean isReplaceable() {
         return isInStep(false);
+    }
+
+    /** Whether the node has {@code cluster-write-quorum zones}. */
+    static boolean needsZones(int port) {
+        return ask(port, "INFO", "promise").contains("write_quorum:zones");
     }
 
     private boolean isInStep(boolean allCount) {

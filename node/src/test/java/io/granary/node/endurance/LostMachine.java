@@ -29,7 +29,7 @@ record LostMachine(TrialCluster cluster, Silences silences) {
 
         /** With this quorum, no primary goes on alone. */
         boolean needsZones() {
-            return ports.stream().anyMatch(port -> ask(port, "INFO", "promise").contains("write_quorum:zones"));
+            return ports.stream().anyMatch(Health::needsZones);
         }
     }
 
@@ -44,9 +44,9 @@ record LostMachine(TrialCluster cluster, Silences silences) {
      */
     void untilAllShardsWrite(int primary) {
         List<Shard> shards = cluster.runningViews().filter(view -> !view.ownedBy(view.myself()).isEmpty()).map(this::shardOf).toList();
-        // a cluster that follows a server takes no writes
+        // A cluster that follows a server takes no writes. A write may exclude a replica whose disk is still full.
         if (shards.size() < Conditions.SHARDS_FOR_ELECTIONS
-                || !shards.stream().allMatch(shard -> shard.ports().size() > 1 && shard.takesWrite(List.of()))) {
+                || !shards.stream().allMatch(shard -> shard.ports().size() > 1 && shard.takesWrite(List.of())) || !cluster.isCalm()) {
             forAWhile(primary);
             return;
         }
