@@ -32,9 +32,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>THE FOUR EXCEPTIONS. (1) Gossip does not change a slot that is open here with SETSLOT IMPORTING, since the operator who
  * moves it will say when it is done. (2) A slot that its owner stops to claim stays with it, because clients must be sent somewhere.
- * It is marked as abandoned, so that no node is told of it as a fact. Any claim takes it, unless it is being handed over. (3) A claimer with an older
- * epoch than the owner's is told by UPDATE who owns the slot, because after a partition the owner itself may not be able to
- * tell. (4) A primary that becomes a replica of its shard's new primary hands over all slots at once.
+ * It is marked as abandoned, so that no node is told of it as a fact. So is a slot that its owner has claimed only in an earlier epoch.
+ * Any claim takes it, unless it is being handed over. (3) A claimer with an older epoch than the owner's is told by UPDATE who owns the
+ * slot, because after a partition the owner itself may not be able to tell.
+ * (4) A primary that becomes a replica of its shard's new primary hands over all slots at once.
  *
  * <p>WHEN A SLOT IS LOST, its keys are deleted here: the new owner has its own copy, or an operator has forced the change.
  * If the keys were kept, deleted data would reappear when the slot returns.
@@ -85,7 +86,10 @@ public final class SlotClaims {
         Node mine = me.isPrimary() ? me : me.primary;
         SlotSet before = claimer.slots();
         state.abandon(before.minus(slots), true);
-        state.abandon(before.and(slots), false);
+        boolean outdated = epoch < claimer.configEpoch;
+        if (!outdated) {
+            state.abandon(before.and(slots), false);
+        }
         Gain gain = new Gain(claimer, mine);
         SlotSet wanted = free(ignoredClaims.heard(slots.minus(before)), claimer);
         SlotSet unowned = wanted;
@@ -95,6 +99,10 @@ public final class SlotClaims {
             gain(gain, better(part, owner, claimer, epoch), owner);
         }
         gain(gain, unowned, null);
+        if (outdated) {
+            // An UPDATE would name these slots with the claimer's later epoch, and their true owner would delete its keys.
+            state.abandon(claimer.slots().minus(before), true);
+        }
         // Only now: the code above needs the nodes from which open slots are imported.
         gain.succeeded.forEach(owner -> state.succeeds(claimer, owner));
         store(gain);

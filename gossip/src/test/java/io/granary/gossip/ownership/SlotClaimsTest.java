@@ -71,6 +71,38 @@ final class SlotClaimsTest {
         assertEquals(a.id, owner(4));
     }
 
+    /** The successor's first message is from the time when it was a replica, and its primary had not given slot 9 away yet. */
+    @Test
+    void anOldMessageDoesNotRenewTheClaimOfAnAbandonedSlot() {
+        claims(a, 3, SlotSet.range(0, 9));
+        b.primary = a.id;
+        claims(b, 3, SlotSet.range(0, 9));
+        a.primary = b.id;
+        claims(a, 20, SlotSet.range(0, 8));
+        assertEquals(b.id, owner(9));
+
+        b.ping();
+        assertThatOwnerOfNineIsNotCorrected();
+    }
+
+    @Test
+    void aSlotThatWasClaimedInAnEarlierEpochIsNotToldInTheLaterOne() {
+        claims(a, 3, SlotSet.of(100));
+        a.send(a.link, new BusMessage.Update(a.header(), 20, b.id, SlotSet.range(0, 8)));
+
+        claims(b, 4, SlotSet.range(0, 9));
+        assertThatOwnerOfNineIsNotCorrected();
+    }
+
+    /** An UPDATE would make the true owner delete its keys. */
+    private void assertThatOwnerOfNineIsNotCorrected() {
+        Peer target = new Peer(subject, 'c');
+        subject.outputs.clear();
+        claims(target, 10, SlotSet.of(9));
+        assertEquals(List.of(), subject.sent(BusMessage.Update.class));
+        assertEquals(target.id, owner(9));
+    }
+
     /** The code for a claim of many slots differs from the code for a few slots. Both must have the same result. */
     @Test
     void oneClaimOfManySlotsTakesWhatItsPartsWouldTake() {
