@@ -391,6 +391,10 @@ final class Admission {
      * data do so, because a full cache must not delay the users of other groups. Returns an error if there is no room.
      */
     private @Nullable CommandException lackOfMemory(ClientSession session, Unit unit, long nowMs) {
+        if (services.condition().loading()) {
+            // neither the files nor the replicas would hear of an eviction
+            return null;
+        }
         GroupGuard groups = services.memory().groups();
         if (!groups.active()) {
             return services.memory().roomLeft(nowMs) ? null : Errors.OUT_OF_MEMORY;
