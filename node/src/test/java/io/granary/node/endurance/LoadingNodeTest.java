@@ -14,10 +14,9 @@ class LoadingNodeTest {
     @Simulated
     void aCommandEvictsNoKeyWhileTheNodeLoadsItsFiles() throws InterruptedException {
         try (DurableCluster cluster =
-                new DurableCluster(1000, "--maxmemory", "2mb", "--maxmemory-policy", "allkeys-lru", "--key-load-delay", "5000")) {
+                new DurableCluster(1000, "--maxmemory", "2mb", "--maxmemory-policy", "allkeys-random", "--key-load-delay", "5000")) {
             DurableNode node = cluster.p1;
-            cluster.newReplica("R1", node);
-            cluster.awaitCountedReplicas();
+            cluster.await("the cluster is whole", cluster::isWhole);
             assertThat(node.accepts("CONFIG", "SET", "maxmemory", "0")).isTrue();
             for (int i = 0; i < KEYS; i++) {
                 assertThat(node.ask("SETRANGE", "{b}" + i, "99999", "x")).isEqualTo("100000");
@@ -37,7 +36,11 @@ class LoadingNodeTest {
             start.join();
 
             assertThat(refused).isPositive();
-            cluster.awaitEqualReplicas();
+            String digest = node.ask("DEBUG", "DIGEST");
+            node.fail(false);
+            node.start();
+            cluster.await("the cluster is whole", cluster::isWhole);
+            assertThat(node.ask("DEBUG", "DIGEST")).isEqualTo(digest);
         }
     }
 }
