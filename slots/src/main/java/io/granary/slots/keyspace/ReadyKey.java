@@ -19,6 +19,7 @@ public record ReadyKey(SlotStore store, ByteBuffer name) {
         }
     }
 
+    @SuppressWarnings("ByteBufferBackingArray") // the name wraps a whole array
     private boolean concerns(Demand demand, long nowMs) {
         long record = store.find(name.array());
         if (record == SlotStore.NONE) {
