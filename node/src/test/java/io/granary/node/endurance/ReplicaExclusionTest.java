@@ -118,8 +118,10 @@ class ReplicaExclusionTest {
         cluster.awaitAbsenceOf(List.of(p1));
         p1.start();
 
+        // R1 may be elected as soon as it is in sync, because the others still regard P1 as failed
         cluster.awaitCountedReplicas();
-        assertThat(p1.ask("GET", "{b}")).isEqualTo("alone");
+        DurableNode owner = p1.view().isMine(DurableCluster.SLOT) ? p1 : r1;
+        assertThat(owner.ask("GET", "{b}")).isEqualTo("alone");
     }
 
     /** The replica keeps counting, so it can still take over. */
