@@ -125,6 +125,9 @@ public final class Election {
     /** To be called after every input: does what is due. */
     public void step() {
         decide();
+        if (candidacy == null || candidacy.votes() < state.quorum()) {
+            manualFailover.lacksMajority();
+        }
         state.failover.standing = candidacy != null && candidacy.isAsking();
     }
 

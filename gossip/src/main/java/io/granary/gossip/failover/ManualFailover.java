@@ -57,11 +57,14 @@ public final class ManualFailover {
 
     /**
      * On a replica: the link on which it has asked its primary to pause, null before that. {@code askedEpoch} is the current
-     * epoch at that time.
+     * epoch when it began to wait for the pause.
      */
     private @Nullable Link asked;
 
     private long askedEpoch;
+
+    /** On a replica: whether it now takes its primary's word that the writes are paused. */
+    private boolean awaitsPause;
 
     /** On a replica: whether it has all that its primary had. */
     private boolean complete;
@@ -95,7 +98,8 @@ public final class ManualFailover {
         reset();
         endMs = state.nowMs + TIMEOUT_MS;
         state.notice("Manual failover user request accepted.");
-        pausesFirst = state.nodes().stream().anyMatch(node -> node != state.myself && node.isVoter() && node.newest == null);
+        pausesFirst = state.nodes().stream().anyMatch(node -> node != state.myself && node.isVoter() && node.newest == null
+                && node.dataReceivedMs > 0);
         if (pausesFirst) {
             askForPause();
         }
@@ -120,17 +124,37 @@ public final class ManualFailover {
         return forced || complete;
     }
 
+    /**
+     * This replica does not have the votes of a majority, or has lost them. Only these votes keep a primary that restarts from getting a
+     * new lease. So an earlier pause proves nothing in the next election, and the primary has to tell of its pause again.
+     */
+    void lacksMajority() {
+        if (!pausesFirst) {
+            forgetPause();
+        }
+    }
+
+    private void forgetPause() {
+        awaitsPause = false;
+        primaryOffset = -1;
+        complete = false;
+    }
+
     /** Asks the primary to pause its writes, once on each connection. */
     private void askForPause() {
         Node primary = state.myself.primary;
         Link link = primary == null ? null : primary.openLink();
-        if (link == null || link == asked) {
+        if (link == null || link == asked && awaitsPause) {
             return;
         }
-        endMs = asked == null ? state.nowMs + TIMEOUT_MS : endMs;
-        asked = link;
+        awaitsPause = true;
         askedEpoch = state.currentEpoch;
-        messages.startManualFailover(link);
+        // A paused primary repeats its offset by itself. Another request would make its pause longer.
+        if (link != asked) {
+            endMs = asked == null ? state.nowMs + TIMEOUT_MS : endMs;
+            asked = link;
+            messages.startManualFailover(link);
+        }
     }
 
     /** A node asks this primary to pause its writes. Only requests of its own replicas are accepted. */
@@ -159,7 +183,7 @@ public final class ManualFailover {
      * contains the offset that the replica has to reach.
      */
     public void heard(Node sender, BusHeader header) {
-        boolean awaited = asked != null && primaryOffset < 0 && sender == state.myself.primary;
+        boolean awaited = awaitsPause && primaryOffset < 0 && sender == state.myself.primary;
         if (awaited && header.has(BusHeader.PAUSED) && header.currentEpoch() >= askedEpoch) {
             primaryOffset = header.offset();
             state.notice("Received replication offset for paused master manual failover: " + primaryOffset);
@@ -199,11 +223,10 @@ public final class ManualFailover {
         resume |= state.failover.successor != null;
         endMs = -1;
         state.failover.successor = null;
-        primaryOffset = -1;
         forced = false;
         pausesFirst = false;
         asked = null;
-        complete = false;
+        forgetPause();
         state.failover.pausedOffset = -1;
     }
 

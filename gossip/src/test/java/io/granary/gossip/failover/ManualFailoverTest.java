@@ -7,13 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.Input;
-import io.granary.gossip.OperatorRequest.FailoverKind;
 import io.granary.gossip.OperatorRequest;
+import io.granary.gossip.OperatorRequest.FailoverKind;
 import io.granary.gossip.Output;
 import io.granary.gossip.ReplicationStatus;
-import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.machine.Peer;
+import io.granary.gossip.machine.Peer.Subject;
+import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.slots.SlotSet;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -111,6 +113,51 @@ final class ManualFailoverTest {
         assertFalse(leads());
         primaryPausesAt(100, 11);
         assertTrue(leads());
+    }
+
+    /** Between two elections, the primary may restart, get a lease, and take writes again. */
+    @Test
+    void aPauseCountsOnlyInItsElection() {
+        vote(11);
+        primaryPausesAt(120, 11);
+        second.currentEpoch = 12;
+        pings(second);
+        for (int i = 0; i < 10; i++) {
+            subject.pass(100);
+            primary.stamp = stamp(primary, ++sequence);
+            primary.pong();
+        }
+        assertEquals(13, request().currentEpoch());
+        replicated(120);
+
+        subject.outputs.clear();
+        vote(13);
+        assertFalse(leads());
+        assertEquals(0, pauses());
+        primaryPausesAt(130, 13);
+        assertFalse(leads());
+        replicated(130);
+        assertTrue(leads());
+    }
+
+    /** The replica knows such a voter only from its nodes file or from gossip. */
+    @Test
+    void aVoterThatWasNotHeardYetDoesNotPutThePauseBeforeTheVotes() {
+        NodesFile.Load stored = NodesFile.load(subject.lastSave().text().getBytes(StandardCharsets.UTF_8), null);
+        Subject restarted = Subject.restored(((NodesFile.Loaded) stored).file(), null);
+        restarted.pass(100);
+        Peer again = new Peer(restarted, primary.id);
+        again.slots = primary.slots;
+        again.configEpoch = primary.configEpoch;
+        again.stamp = stamp(primary, ++sequence);
+        again.ourLink = restarted.outputs.stream().filter(Output.Connect.class::isInstance).map(Output.Connect.class::cast)
+                .filter(connect -> connect.busPort() == primary.busPort).findFirst().orElseThrow().link();
+        restarted.give(new Input.LinkUp(again.ourLink, "10.0.0.5"));
+        again.pong();
+        restarted.give(new Input.Replicated(new ReplicationStatus(100, 0, true, true)));
+
+        assertEquals("OK", restarted.ask(new OperatorRequest.Failover(FailoverKind.AGREED)));
+        assertEquals(List.of(), restarted.sent(BusMessage.MfStart.class));
     }
 
     @Test
