@@ -392,6 +392,8 @@ final class LogWriter implements AutoCloseable {
             to = Math.min(to, after.begin());
         }
         if (!now.copy(to, settings.notesTime() ? clock.unixMs() / 1000 : 0)) {
+            // only the first lines of the file may have been missing
+            solved();
             return false;
         }
         if (hurried || settings.sync() == Sync.ALWAYS) {

@@ -187,6 +187,17 @@ class LogWriterTest {
         assertThat(seen.lost).hasValue(0);
     }
 
+    /** Clients cannot write during the failure, so no change follows that could end it. */
+    @Test
+    void aFailureEndsAlthoughOnlyTheFirstLinesWereMissing() throws IOException {
+        disk.writeFailure = "No space left on device";
+        start("everysec");
+        await().until(() -> seen.failure != null);
+        disk.writeFailure = null;
+        await().until(() -> seen.failure == null);
+        assertThat(file()).isNotEmptyFile();
+    }
+
     /**
      * After a failed sync, the operating system may drop the data that it could not write. It would still report success for the next
      * sync.
