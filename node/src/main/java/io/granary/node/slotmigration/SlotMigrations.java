@@ -7,7 +7,6 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.info.InfoSection;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.priority.ThreadPriority;
-import io.granary.slots.SlotSet;
 import io.granary.slots.command.Command;
 import java.io.IOException;
 import java.util.List;
@@ -289,10 +288,13 @@ public final class SlotMigrations implements AutoCloseable {
 
     /** Removes the data of imports that a restart has interrupted, and settles the grants from before the restart. */
     public void start() {
-        for (HandOvers.Import stale : steps.view().handOvers().imports()) {
-            SlotSet slots = stale.slots();
-            services.log().notice("Removing what came of slot migration " + stale.job() + " before this node was restarted");
-            imported.remove(new MigrationJob.Plan(stale.job(), slots, stale.source(), steps.myself()));
+        HandOvers open = steps.view().handOvers();
+        for (HandOvers.Import stale : open.imports()) {
+            // a claim goes on after the restart, and ends its import
+            if (!stale.slots().intersects(open.frozen())) {
+                services.log().notice("Removing what came of slot migration " + stale.job() + " before this node was restarted");
+                imported.remove(new MigrationJob.Plan(stale.job(), stale.slots(), stale.source(), steps.myself()));
+            }
         }
         lookForGrants();
     }

@@ -69,6 +69,29 @@ class AbandonedImportTest {
         }
     }
 
+    /** The import ends in the replication stream only when the cluster is ok again. */
+    @Simulated
+    void aTargetThatRestartsAfterItsClaimShowsTheSameKeysAsItsReplica() {
+        try (DurableCluster cluster = new DurableCluster(1000)) {
+            DurableNode replica = cluster.newReplica("R2", cluster.p2);
+            cluster.awaitCountedReplicas();
+            assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");
+            cluster.moveUntil(cluster.p2, "Claiming slots");
+            DurableCluster.fail(List.of(cluster.p1, cluster.p3), false);
+            Pause.ms(100);
+            DurableCluster.fail(List.of(cluster.p2, replica), false);
+
+            cluster.startAllBut(List.of(cluster.p1, cluster.p3));
+            cluster.await("R2 is in sync", replica::isInSync);
+            assertThat(keysOfSlot(cluster.p2)).isEqualTo("1");
+            assertThat(cluster.p2.ask("DEBUG", "DIGEST")).hasSize(40).isEqualTo(replica.ask("DEBUG", "DIGEST"));
+            assertThat(Simulation.lines()).noneMatch(line -> line.text().contains("is not forgotten"));
+
+            cluster.startAllBut(List.of());
+            cluster.await("both show the key", () -> cluster.p2.ask("DBSIZE").equals("1") && replica.ask("DBSIZE").equals("1"));
+        }
+    }
+
     private static String keysOfSlot(DurableNode node) {
         return node.ask("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(DurableCluster.SLOT));
     }
