@@ -125,6 +125,17 @@ class ProtocolSweepTest {
                 .play();
     }
 
+    /** R1 brings files with the data of P1 into the shard of P2, where it is the only replica. */
+    @Swept
+    void changingTheShard() throws IOException {
+        start();
+        Sweep sweep = sweep(cluster.p2, r1);
+        cluster.await("P2 has the slot", () -> cluster.movesTo(cluster.p2));
+        sweep.repeatedStep("R1 follows P2", () -> cluster.follows(r1, cluster.p2))
+                .step("R1 counts", () -> cluster.p2.ask("INFO", "replication").contains("write_quorum_replicas:1") && hasRewritten(r1))
+                .play();
+    }
+
     /** Its first slot makes the new primary a voter. */
     @Swept
     void addingAPrimary() throws IOException {
