@@ -103,14 +103,18 @@ public final class LostSlots implements AutoCloseable {
         worker.execute(() -> {
             drop(slots.toArray(), this::isStillLost, unfinished::save);
             units.wake();
-            awaitDisk();
-            if (closed) {
-                unfinished.save();
-            } else {
-                unfinished.remove(slots);
-                saved.check();
-            }
+            finish(slots);
         });
+    }
+
+    private void finish(SlotSet slots) {
+        awaitDisk();
+        if (closed) {
+            unfinished.save();
+        } else {
+            unfinished.remove(slots);
+            saved.check();
+        }
     }
 
     /** Forgets the moved slots whose keys are in no data file any more. Returns at once. Called once a second. */
@@ -171,9 +175,31 @@ public final class LostSlots implements AutoCloseable {
         worker.close();
     }
 
-    /** Deletes the keys of the slots, unless this node becomes a replica meanwhile, or a hand-over may still need them. Not for an event loop. */
+    /**
+     * Deletes the keys of the slots, unless this node becomes a replica meanwhile, or a hand-over may still need them. The caller may then
+     * forget the slots: if a restart brings the keys back, they are deleted again. Not for an event loop.
+     */
     public void dropNow(int[] slots) {
-        drop(slots, slot -> !changes.ofPrimary() && !view.get().handOvers().kept().contains(slot), () -> { });
+        SlotSet filled = SlotSet.of(slots).filter(slot -> keyspace.sizeOfSlot(slot) > 0 && !isWanted(slot) && mayDropNow(slot));
+        if (!filled.isEmpty()) {
+            unfinished.add(filled);
+            unfinished.save();
+        }
+        drop(slots, this::mayDropNow, () -> { });
+        synchronized (this) {
+            if (!closed && !filled.isEmpty()) {
+                worker.execute(() -> finish(filled));
+            }
+        }
+    }
+
+    private boolean mayDropNow(int slot) {
+        return !changes.ofPrimary() && !view.get().handOvers().kept().contains(slot);
+    }
+
+    private boolean isWanted(int slot) {
+        ClusterView now = view.get();
+        return now.isMine(slot) || now.importingFrom(slot) != null;
     }
 
     /**
@@ -223,8 +249,7 @@ public final class LostSlots implements AutoCloseable {
             StripeLock lock = keyspace.lock(slot);
             lock.lock();
             try {
-                ClusterView now = view.get();
-                if (now.isMine(slot) || now.importingFrom(slot) != null || !lost.test(slot)) {
+                if (isWanted(slot) || !lost.test(slot)) {
                     return false;
                 }
                 for (SlotStore store : keyspace.stores(slot)) {

@@ -92,6 +92,30 @@ class AbandonedImportTest {
         }
     }
 
+    /** The new base file has the key, and does not say that it belongs to an import. */
+    @Simulated
+    void aTargetRemovesTheKeysAgainIfItLosesItsPowerBeforeTheDeletionIsOnDisk() {
+        try (DurableCluster cluster = new DurableCluster(1000, "--appendfsync", "everysec")) {
+            cluster.awaitCountedReplicas();
+            assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");
+            cluster.moveUntil(cluster.p2, "-> waiting-to-pause");
+            cluster.p1.fail(true);
+            int index = Simulation.lines().size();
+            assertThat(cluster.p2.ask("BGREWRITEAOF")).contains("started");
+            DurableCluster.awaitLogged("Background AOF rewrite finished", index);
+            // the next sync is due a second after that of this write
+            assertThat(cluster.p2.ask("SET", "{c}", "1")).isEqualTo("OK");
+            Pause.ms(10);
+            assertThat(cluster.p2.ask("CLUSTER", "MIGRATION", "CANCEL", "ALL")).isEqualTo("1");
+            cluster.await("P2 has forgotten the import", () -> cluster.p2.view().handOvers().none());
+            cluster.p2.fail(true);
+
+            cluster.startAllBut(List.of());
+            cluster.await("the key is removed", () -> keysOfSlot(cluster.p2).equals("0"));
+            assertThat(cluster.p2.view().importing()).isEmpty();
+        }
+    }
+
     private static String keysOfSlot(DurableNode node) {
         return node.ask("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(DurableCluster.SLOT));
     }
