@@ -5,6 +5,7 @@ import io.granary.slots.SlotSet;
 import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.Finding.Urgency;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -67,7 +68,9 @@ public record Service(Level level, String text) {
         List<String> said = new ArrayList<>(List.of(text.toLowerCase(Locale.ROOT)));
         List<Finding> others = new ArrayList<>();
         for (Finding finding : findings) {
-            String next = finding.next().toLowerCase(Locale.ROOT);
+            // the advice for a consequence names its cause, and ends with the advice for the cause
+            String next = findings.stream().map(Finding::next).filter(step -> !step.isEmpty() && finding.next().endsWith(step))
+                    .min(Comparator.comparingInt(String::length)).orElse("").toLowerCase(Locale.ROOT);
             // "its disk" means another disk in each finding
             boolean repeated = !next.contains(" its ") && said.stream().anyMatch(earlier -> earlier.endsWith(next));
             if (!text.contains(finding.text())) {

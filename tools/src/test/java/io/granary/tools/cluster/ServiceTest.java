@@ -114,6 +114,18 @@ class ServiceTest {
     }
 
     @Test
+    void theAdviceForAWrongLoginIsGivenOnce() {
+        Survey survey = twoShards();
+        for (int node = 0; node < 4; node++) {
+            NodeProblem login = NodeProblem.guess(ProblemCode.NODE_LOGIN, Effect.AT_RISK, SlotSet.EMPTY, "cannot log in to " + node);
+            NodeProblem link = NodeProblem.guess(ProblemCode.REPLICA_LINK, Effect.AT_RISK, SlotSet.EMPTY, "has no link to " + node % 2);
+            survey = node < 2 ? reporting(survey, node, login) : reporting(survey, node, login, link);
+        }
+        assertThat(survey.service().text()).endsWith("CONFIG SET masterauth PASSWORD");
+        assertThat(survey.service().besides(findings(survey))).hasSize(5).extracting(Finding::next).containsOnly("");
+    }
+
+    @Test
     void aMissingReplicaIsStartedOrRemoved() {
         assertRefusal(without(reporting(twoShards(), 0, noQuorum()), 2),
                 " for 8,192 slots: a:7001 waits for b:7003. Start b:7003; if it is lost for good, run granary del-node a:7001 b:7003");
