@@ -25,7 +25,7 @@ final class NodeProblems {
     /** @param standalonePorts how many standalone servers have a port here */
     NodeProblems(Parts node, WriteLease lease, ReplyGate gate, EventLoops loops, StandaloneServers standalone, int standalonePorts) {
         Foundation base = node.base();
-        logins = new PeerLogins(node, standalonePorts > 0);
+        logins = new PeerLogins(node, standalonePorts);
         List<ProblemSource> sources = new ArrayList<>(List.of(
                 new ProcessProblems(base, node.clients()), new StalledLoops(loops, base.clock()), new FileProblems(base, node.copies()),
                 node.storage().memoryGuard()::report, new ReplicationProblems(base, node.storage(), node.copies(), node.peers(), gate),

@@ -19,20 +19,27 @@ import io.granary.node.problem.ProblemSource;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationState;
 import io.granary.node.tls.Certificates;
+import io.granary.slots.keyspace.StandaloneDatabases;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out whether other nodes would accept a new connection of this node. Open links hide a wrong password or certificate until the
- * next failover or restart. So this node logs in to the other nodes of its shard, and to one other primary. It does so soon after its own
- * passwords or certificates have changed, and then less and less often.
+ * next failover or restart. So this node logs in to the other nodes of its shard, and to the owners of its standalone servers or else to one
+ * other primary. It does so soon after its own passwords or certificates have changed or a peer has returned, and then less and less often.
+ * If one of these peers refuses a connection of another part of this node, that counts at once.
  */
 final class PeerLogins implements ProblemSource {
 
@@ -57,34 +64,45 @@ final class PeerLogins implements ProblemSource {
     private final Users users;
     private final Peers peers;
     private final Replication replication;
-    private final boolean passesClientsOn;
+    private final int standalonePorts;
     private final AtomicBoolean running = new AtomicBoolean();
-    private volatile List<Problem> refusals = List.of();
+    /** Both by the address of the peer. */
+    private final Map<String, Problem> refusals = new ConcurrentSkipListMap<>();
+    private volatile Map<String, Peer> chosen = Map.of();
     /** After the start, only {@link #tick} uses this field and the next two. */
     private @Nullable Secrets tried;
     private int pauseS;
     private int waitedS;
 
-    /** @param passesClientsOn whether this node has a standalone port */
-    PeerLogins(Parts node, boolean passesClientsOn) {
+    /** @param standalonePorts how many standalone servers have a port here */
+    PeerLogins(Parts node, int standalonePorts) {
         base = node.base();
         users = node.clients().access().users();
         peers = node.peers();
         replication = node.copies().replication();
-        this.passesClientsOn = passesClientsOn;
+        this.standalonePorts = standalonePorts;
     }
 
     @Override
     public void report(ProblemReport report) {
-        refusals.forEach(report::add);
+        refusals.values().forEach(report::add);
     }
 
     /** The node has its users and certificates. */
     void start(NodeFeature.Tasks tasks) {
         tried = secrets();
-        boolean open = tried.login().isEmpty() && tried.certificates() == null && users.openToAll();
-        pauseS = open ? PAUSE_S_MAX : PAUSE_S_AFTER_START;
+        pauseS = isOpen(tried) ? PAUSE_S_MAX : PAUSE_S_AFTER_START;
+        peers.nodes().onRefusal((node, refusal) -> {
+            Peer peer = chosen.get(node.address());
+            if (peer != null) {
+                answered(peer, refusal);
+            }
+        });
         tasks.every(PERIOD_MS, "the logins to other nodes", this::tick);
+    }
+
+    private boolean isOpen(Secrets secrets) {
+        return secrets.login().isEmpty() && secrets.certificates() == null && users.openToAll();
     }
 
     private Secrets secrets() {
@@ -95,30 +113,27 @@ final class PeerLogins implements ProblemSource {
 
     private void tick() {
         Secrets now = secrets();
+        Map<String, Peer> present = peers().stream().collect(Collectors.toMap(Peer::address, peer -> peer, (first, _) -> first, LinkedHashMap::new));
         if (!now.equals(tried)) {
             pauseS = 1;
             waitedS = 0;
+        } else if (!isOpen(now) && !chosen.keySet().containsAll(present.keySet())) {
+            waitedS = pauseS;
         }
         tried = now;
-        if (++waitedS >= (refusals.isEmpty() ? pauseS : Math.min(pauseS, PAUSE_S_AFTER_REFUSAL)) && running.compareAndSet(false, true)) {
+        chosen = present;
+        refusals.keySet().retainAll(present.keySet());
+        if (++waitedS >= (refusals.isEmpty() ? pauseS : Math.min(pauseS, PAUSE_S_AFTER_REFUSAL))
+                && !present.isEmpty() && running.compareAndSet(false, true)) {
             waitedS = 0;
             pauseS = Math.min(2 * pauseS, PAUSE_S_MAX);
-            tryAll(peers());
-        }
-    }
-
-    private void tryAll(List<Peer> chosen) {
-        Runnable round = () -> {
-            try {
-                refusals = chosen.stream().map(this::refusal).filter(Objects::nonNull).toList();
-            } finally {
-                running.set(false);
-            }
-        };
-        if (chosen.isEmpty()) {
-            round.run();
-        } else {
-            Thread.ofVirtual().name("peer-logins").start(round);
+            Thread.ofVirtual().name("peer-logins").start(() -> {
+                try {
+                    present.values().forEach(this::tryLogin);
+                } finally {
+                    running.set(false);
+                }
+            });
         }
     }
 
@@ -134,36 +149,43 @@ final class PeerLogins implements ProblemSource {
         List<NodeView> others = view.nodes().stream().filter(node -> node != view.myself() && node.linked()
                 && !node.is(NodeFlag.HANDSHAKE) && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL)).toList();
         Stream<NodeView> ofShard = others.stream().filter(node -> primaryOf(node).equals(shard));
-        Stream<NodeView> further = others.stream().filter(node -> node.isPrimary() && !node.id().equals(shard)).limit(1);
+        List<NodeView> primaries = others.stream().filter(node -> node.isPrimary() && !node.id().equals(shard)).toList();
+        List<NodeView> serving = primaries.stream().filter(node -> IntStream.range(0, standalonePorts)
+                .anyMatch(server -> view.owner(StandaloneDatabases.slotOfServer(server)) == node)).toList();
+        Stream<NodeView> further = serving.isEmpty() ? primaries.stream().limit(1) : serving.stream();
         return Stream.concat(ofShard.map(node -> new Peer(node.address(), true, () -> connector.open(node))),
-                further.map(node -> new Peer(node.address(), passesClientsOn, () -> connector.open(node)))).toList();
+                further.map(node -> new Peer(node.address(), standalonePorts > 0, () -> connector.open(node)))).toList();
     }
 
     private static NodeId primaryOf(NodeView node) {
         return Objects.requireNonNullElse(node.primary(), node.id());
     }
 
-    /** Null if the peer has not refused this node. A peer that cannot be reached is another problem. */
-    private @Nullable Problem refusal(Peer peer) {
+    private void tryLogin(Peer peer) {
         try (NodeConnection connection = peer.dial().open()) {
             // without arguments it changes nothing, and the user of a replica has the right to it
             connection.order("REPLCONF");
-            return null;
+            refusals.remove(peer.address());
         } catch (NodeConnection.Refusal refusal) {
-            return REFUSALS.stream().noneMatch(refusal.text()::startsWith) ? null
-                    : refused(ProblemCode.NODE_LOGIN, peer, "cannot log in to " + peer.address() + " (" + refusal.text() + ")");
+            answered(peer, refusal);
         } catch (IOException | RejectedExecutionException failure) {
+            // Other failures prove nothing: the peer may be silent, and the reset of a refused handshake may overtake its reason.
             if (failure.getCause() instanceof SSLHandshakeException handshake) {
-                return refused(ProblemCode.CERTIFICATE_REFUSED, peer,
+                refused(ProblemCode.CERTIFICATE_REFUSED, peer,
                         "cannot open an encrypted connection to " + peer.address() + " (" + handshake.getMessage() + ")");
             }
-            // this proves nothing: the reset of a refused handshake may overtake its reason
-            return refusals.stream()
-                    .filter(before -> before.code() == ProblemCode.CERTIFICATE_REFUSED && before.nodes().contains(peer.address())).findFirst().orElse(null);
         }
     }
 
-    private static Problem refused(ProblemCode code, Peer peer, String cause) {
-        return Problem.of(code, peer.needed() ? Effect.AT_RISK : Effect.NONE, cause).with(List.of(peer.address()));
+    private void answered(Peer peer, NodeConnection.Refusal refusal) {
+        if (REFUSALS.stream().anyMatch(refusal.text()::startsWith)) {
+            refused(ProblemCode.NODE_LOGIN, peer, "cannot log in to " + peer.address() + " (" + refusal.text() + ")");
+        } else {
+            refusals.remove(peer.address());
+        }
+    }
+
+    private void refused(ProblemCode code, Peer peer, String cause) {
+        refusals.put(peer.address(), Problem.of(code, peer.needed() ? Effect.AT_RISK : Effect.NONE, cause).with(List.of(peer.address())));
     }
 }

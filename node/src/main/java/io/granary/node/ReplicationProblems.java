@@ -52,9 +52,11 @@ final class ReplicationProblems implements ProblemSource {
     @Override
     public void report(ProblemReport report) {
         ReplicaFigures own = ReplicaFigures.of(replication);
-        if (own == null) {
+        ClusterView view = peers.view();
+        // a node that has not joined a cluster yet needs no replica
+        if (own == null && (view == null || view.size() > 0)) {
             refusedWrites(report);
-        } else if (!own.linkUp()) {
+        } else if (own != null && !own.linkUp()) {
             String reason = !own.downReason().isEmpty() ? ": " + own.downReason() : own.sync() != null ? " yet: it receives all data" : "";
             report.add(Problem.of(ProblemCode.REPLICA_LINK, Effect.AT_RISK, "has no link to its primary" + reason)
                     .with(List.of(own.primaryHost() + ":" + own.primaryPort())).fact("syncing", own.sync() == null ? 0 : 1));

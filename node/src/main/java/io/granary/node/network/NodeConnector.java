@@ -18,6 +18,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,7 @@ public final class NodeConnector {
     private final NodeTls tls;
     private final Configuration configuration;
     private final TakenAddresses taken = new TakenAddresses();
+    private volatile BiConsumer<NodeView, NodeConnection.Refusal> refusals = (_, _) -> {};
 
     /** @param loops asked for when a connection is made */
     public NodeConnector(
@@ -52,6 +54,11 @@ public final class NodeConnector {
 
     public TakenAddresses takenAddresses() {
         return taken;
+    }
+
+    /** The listener hears of each node of the cluster that answers the login of a connection with an error. It must not wait. */
+    public void onRefusal(BiConsumer<NodeView, NodeConnection.Refusal> listener) {
+        refusals = listener;
     }
 
     /** The address of a node's port for clients. */
@@ -90,7 +97,13 @@ public final class NodeConnector {
             NodeView node, Login login, EventLoop loop, int timeoutMs, @Nullable RecvByteBufAllocator buffers, ChannelHandler handler) {
         NodeLogin first = new NodeLogin(login, node.id());
         return first.after(connect(address(node), bootstrap(loop, encryption(node), timeoutMs, buffers, first, handler)), loop)
-                .addListener(done -> taken.dialled(node, done.cause()));
+                .addListener(done -> {
+                    taken.dialled(node, done.cause());
+                    // openStranger leaves the login out on purpose
+                    if (done.cause() instanceof NodeConnection.Refusal refusal && login.equals(Login.of(configuration))) {
+                        refusals.accept(node, refusal);
+                    }
+                });
     }
 
     private ChannelFuture connect(InetSocketAddress address, @Nullable Consumer<Channel> encryption, int timeoutMs, ChannelHandler handler) {

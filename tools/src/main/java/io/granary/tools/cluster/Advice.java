@@ -154,7 +154,8 @@ final class Advice {
 
     private String moreReplicas(NodeReport primary, NodeProblem problem) {
         List<NodeReport> replicas = survey.reports().stream().filter(node -> node.hasEntry() && node.self().primaryId().equals(primary.id())).toList();
-        return causedBy(primary, replicas).orElseGet(() -> {
+        // no node can join while some members do not reach each other
+        return causedBy(primary, replicas).or(this::againstVotes).orElseGet(() -> {
             List<NodeReport> syncing = replicas.stream().filter(replica -> !replica.inStep()).toList();
             if (!syncing.isEmpty()) {
                 return "Wait for the sync of " + Phrases.addresses(syncing);

@@ -5,6 +5,7 @@ import io.granary.node.problem.ProblemCode;
 import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -15,6 +16,8 @@ import java.util.stream.IntStream;
  * @param readOnly the slots that can only be read
  */
 record Availability(Survey survey, SlotSet unserved, SlotSet readOnly) {
+
+    private static final Set<ProblemCode> OF_CONNECTIONS = Set.of(ProblemCode.NODE_LOGIN, ProblemCode.CERTIFICATE_REFUSED, ProblemCode.NODE_UNREACHABLE);
 
     static Availability of(Survey survey) {
         SlotSet readable = SlotSet.EMPTY;
@@ -43,11 +46,7 @@ record Availability(Survey survey, SlotSet unserved, SlotSet readOnly) {
             return true;
         }
         SlotSet elsewhere = standaloneSlots(node).minus(node.slots()).minus(unserved);
-        // A node tries only some of the others. They stand for the owner, unless they alone have another password.
-        boolean refused = (problem.is(ProblemCode.NODE_LOGIN) || problem.is(ProblemCode.CERTIFICATE_REFUSED))
-                && survey.involved(problem).stream().anyMatch(peer -> !peer.locksOut() || peer.slots().intersects(elsewhere));
-        return !elsewhere.isEmpty() && (refused || problem.isOneOf(NodeFindings.OF_CLUSTER_STATE) && !node.ok()
-                || problem.is(ProblemCode.NODE_UNREACHABLE)
-                        && survey.involved(problem).stream().anyMatch(owner -> owner.runs() && owner.slots().intersects(elsewhere)));
+        return problem.isOneOf(NodeFindings.OF_CLUSTER_STATE) ? !elsewhere.isEmpty() && !node.ok() : problem.isOneOf(OF_CONNECTIONS)
+                && survey.involved(problem).stream().anyMatch(owner -> owner.runs() && owner.slots().intersects(elsewhere));
     }
 }

@@ -74,7 +74,7 @@ final class AddNodeCommand implements Callable<Integer> {
             JoiningPromise promise = new JoiningPromise(survey, fresh, links);
             boolean added = !joining.isMember();
             if (added) {
-                requireServing(survey, fresh);
+                requireServing(survey, fresh, primary != null);
                 promise.requirePossible();
                 join(joining, primary == null, deadline);
             }
@@ -95,12 +95,13 @@ final class AddNodeCommand implements Callable<Integer> {
 
     /**
      * Requires that the members serve all slots and agree on their owners. Members may be down, because a node is often added
-     * to replace one. The report of the new node is ignored: it may be a former member that has forgotten the cluster.
+     * to replace one. The report of the new node is ignored: it may be a former member that has forgotten the cluster. A replica
+     * may join while a slot is open, because its primary may need it for the writes that close the slot.
      */
-    private static void requireServing(Survey survey, NodeReport newcomer) throws ClusterUnhealthy {
+    private static void requireServing(Survey survey, NodeReport newcomer, boolean asReplica) throws ClusterUnhealthy {
         List<NodeReport> members = survey.reports().stream().filter(node -> !node.id().equals(newcomer.id())).toList();
         for (Finding finding : Checkup.of(new Survey(members), 0)) {
-            if (HINDRANCES.contains(finding.kind())) {
+            if (HINDRANCES.contains(finding.kind()) && !(asReplica && finding.kind() == Kind.SLOT_OPEN)) {
                 throw new ClusterUnhealthy(finding.text() + "; nothing was changed, granary check tells all");
             }
         }

@@ -17,6 +17,8 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
     private static final int PAUSE_MS_MAX = 4000;
     private static final int ALL_COMMANDS_PAUSED_MS = 30_000;
     private static final int WRITES_PAUSED_MS = 86_400_000;
+    /** Slot 0 has keys of the standalone server, which do not move key by key. */
+    private static final int MOVED_SLOT = 1;
 
     enum Kind {
         /** The node runs again when the operator starts it. */
@@ -36,7 +38,7 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
         /** The nodes have a new password, but use the old one for each other. Or only one node has the new one. */
         HALF_CHANGED_PASSWORD,
         FULL_MEMORY,
-        /** A move of the standalone server's slot has been given up. */
+        /** A move of a slot with a key has been given up, after the source or both nodes had opened it. */
         OPEN_SLOT,
         /** All nodes have forgotten the owner of some slots without keys. */
         UNOWNED_SLOTS,
@@ -75,20 +77,27 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
                 tell(site, each, "CLIENT", "KILL", "TYPE", "replica");
             });
             case FULL_MEMORY -> tell(site, server, "CONFIG", "SET", "maxmemory", "1kb");
-            case OPEN_SLOT -> openFirstSlot(site);
+            case OPEN_SLOT -> openSlot(site, variant);
             case UNOWNED_SLOTS -> all.forEach(each -> tell(site, each, "CLUSTER", "DELSLOTSRANGE", 100, 199));
             case CLIENT_PAUSE ->
                     tell(site, server, "CLIENT", "PAUSE", variant ? ALL_COMMANDS_PAUSED_MS : WRITES_PAUSED_MS, variant ? "ALL" : "WRITE");
         }
     }
 
-    private static void openFirstSlot(Site site) {
+    private static void openSlot(Site site, boolean atBothEnds) {
         SimulatedServer owner = site.shards().getFirst().getFirst();
         try {
             if (site.answering().contains(owner)) {
-                NodeEntry.parseAll(Site.call(owner.port(), "CLUSTER", "NODES").text()).stream()
-                        .filter(entry -> !entry.myself() && !entry.slots().isEmpty()).findFirst()
-                        .ifPresent(target -> tell(site, owner, "CLUSTER", "SETSLOT", 0, "MIGRATING", target.id()));
+                List<NodeEntry> known = NodeEntry.parseAll(Site.call(owner.port(), "CLUSTER", "NODES").text());
+                NodeEntry target = known.stream().filter(entry -> !entry.myself() && !entry.slots().isEmpty()).findFirst().orElse(null);
+                if (target == null) {
+                    return;
+                }
+                Site.call(owner.port(), "CLUSTER", "SETSLOT", MOVED_SLOT, "MIGRATING", target.id());
+                if (atBothEnds) {
+                    String source = Site.call(owner.port(), "CLUSTER", "MYID").text();
+                    site.at(String.valueOf(target.address())).ifPresent(node -> tell(site, node, "CLUSTER", "SETSLOT", MOVED_SLOT, "IMPORTING", source));
+                }
             }
         } catch (IOException _) {
             // an earlier fault has prevented this one

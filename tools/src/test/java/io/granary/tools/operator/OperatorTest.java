@@ -2,10 +2,13 @@ package io.granary.tools.operator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.problem.Reported;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
 import io.granary.tools.granary.Run;
 import io.granary.tools.operator.Clients.Experience;
 import io.granary.tools.operator.Fault.Kind;
@@ -31,6 +34,9 @@ class OperatorTest {
     private static final int ROUNDS_MAX = 12;
     /** The state may change while the CLI asks, but not so many times in a row. */
     private static final int COMPARISONS = 3;
+    private static final int NODE_TIMEOUT_MS = 1000;
+    /** After this time, a node tries its login only now and then. */
+    private static final int LONG_MS = 35_000;
     private static final Pattern UNSERVED = Pattern.compile("[Nn]o client is served(?: for ([\\d,]+) slots?)?");
     private static final Pattern READ_ONLY = Pattern.compile("[Ww]rites are refused(?: for ([\\d,]+) slots?)?");
     /** The part of the first line that says what clients get. */
@@ -44,7 +50,7 @@ class OperatorTest {
     void theAdviceRepairsTheCluster() throws IOException {
         RandomGenerator random = new SplittableRandom(Simulation.seed());
         List<Fault> faults = Stream.generate(() -> Fault.random(random)).limit(random.nextInt(1, FAULTS_MAX + 1)).toList();
-        try (Site site = new Site(folders, Setting.values()[Math.floorMod(Simulation.seed(), Setting.values().length)], random)) {
+        try (Site site = Site.random(folders, Setting.values()[Math.floorMod(Simulation.seed(), Setting.values().length)], random)) {
             site.form();
             Clients clients = new Clients(site);
             clients.fill();
@@ -60,6 +66,80 @@ class OperatorTest {
             Stream.of(Kind.values()).forEach(kind -> Simulation.count(kind.name(), faults.stream().anyMatch(fault -> fault.kind() == kind)));
             Simulation.count("a loss that a command has named", !operator.givenUp().isEmpty());
         }
+    }
+
+    /** A node does not try its login at a peer that is silent, so it has to do so when the peer returns. */
+    @Simulated
+    void aWrongLoginIsKnownAgainWhenTheOwnerOfTheStandaloneServerReturns() throws IOException {
+        try (Site site = formed(Setting.DEFAULT, 2, 0)) {
+            SimulatedServer owner = site.servers().getFirst();
+            new Fault(Kind.HALF_CHANGED_PASSWORD, 0, true, 0).strike(site);
+            site.pause(owner);
+            Pause.ms(LONG_MS);
+            site.revive(owner);
+            Pause.ms(3L * site.nodeTimeoutMs());
+
+            assertThat(operator(site).ask("status").out()).startsWith("The standalone port of " + site.servers().getLast().address()
+                    + " serves no new client");
+        }
+    }
+
+    /** Nothing has changed on the other nodes, so they have no reason to try their login. */
+    @Simulated
+    void aClientThatTheOwnerRefusesIsKnownAtOnce() throws IOException {
+        try (Site site = formed(Setting.DEFAULT, 3, 0)) {
+            Pause.ms(LONG_MS);
+            Site.call(site.servers().getFirst().port(), "CONFIG", "SET", "requirepass", Site.NEW_PASSWORD);
+            new Clients(site).crowd();
+
+            for (SimulatedServer other : site.servers().subList(1, 3)) {
+                assertThat(Reported.in(Site.call(other.port(), "PROBLEMS"))).singleElement().returns("node-login", Reported::code)
+                        .returns(List.of(site.servers().getFirst().address()), Reported::nodes);
+            }
+        }
+    }
+
+    /** {@code add-node} refuses a cluster in which a node has no majority. */
+    @Simulated
+    void aPartitionIsRepairedBeforeAReplicaIsAdded() throws IOException {
+        try (Site site = formed(Setting.ZONES, 2, 1)) {
+            site.cut(site.servers().get(1), site.servers().get(2));
+            site.lose(site.servers().get(3), false);
+            repair(site, new Clients(site), operator(site));
+            assertThat(site.servers()).as("the machines, with one for the new replica").hasSize(5);
+        }
+    }
+
+    /** The key of the slot can move only when its primary takes writes again. */
+    @Simulated
+    void aReplicaIsAddedAlthoughASlotIsOpen() throws IOException {
+        try (Site site = formed(Setting.ZONES, 2, 1)) {
+            Clients clients = new Clients(site);
+            clients.fill();
+            new Fault(Kind.OPEN_SLOT, 0, true, 0).strike(site);
+            assertThat(operator(site).ask("status").out()).contains("left open");
+            site.lose(site.servers().get(1), false);
+            repair(site, clients, operator(site));
+            clients.requireWrites(SlotSet.EMPTY);
+        }
+    }
+
+    @Simulated
+    void aNodeWithoutAClusterAsksForNoReplica() throws IOException {
+        try (Site site = new Site(folders, Setting.ZONES, NODE_TIMEOUT_MS, 1, 0, List.of())) {
+            Pause.ms(LONG_MS);
+            assertThat(Reported.in(Site.call(site.servers().getFirst().port(), "PROBLEMS"))).extracting(Reported::code).containsExactly("no-cluster");
+        }
+    }
+
+    private Site formed(Setting setting, int shards, int replicas) throws IOException {
+        Site site = new Site(folders, setting, NODE_TIMEOUT_MS, shards, replicas, List.of());
+        site.form();
+        return site;
+    }
+
+    private static Operator operator(Site site) {
+        return new Operator(site, new SplittableRandom(Simulation.seed()));
     }
 
     private static void repair(Site site, Clients clients, Operator operator) throws IOException {

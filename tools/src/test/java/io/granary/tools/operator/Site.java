@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/** The machines of a play and the cluster on them, as the seed chooses it. */
+/** The machines of a play and the cluster on them. */
 final class Site implements AutoCloseable {
 
     static final String OLD_PASSWORD = "old";
@@ -46,21 +46,15 @@ final class Site implements AutoCloseable {
     private final Set<SimulatedServer> lost = new LinkedHashSet<>();
     private final Set<SimulatedServer> paused = new LinkedHashSet<>();
 
-    Site(Path folders, Setting setting, RandomGenerator random) throws IOException {
+    /** @param more directives of all nodes */
+    Site(Path folders, Setting setting, int nodeTimeoutMs, int count, int replicas, List<String> more) throws IOException {
         this.folders = folders;
         this.setting = setting;
-        nodeTimeoutMs = random.nextInt(1, 3) * 1000;
-        int count = Math.min(3, random.nextInt(1, 7));
-        int replicas = Math.max(setting.hasSwitch() ? 1 : 0, List.of(0, 1, 1, 1, 1, 2).get(random.nextInt(6)));
+        this.nodeTimeoutMs = nodeTimeoutMs;
         directives.addAll(List.of("--cluster-enabled", "yes", "--cluster-node-timeout", Integer.toString(nodeTimeoutMs),
-                "--repl-diskless-sync-delay", "0", "--requirepass", OLD_PASSWORD, "--masterauth", OLD_PASSWORD,
-                "--cluster-require-full-coverage", random.nextBoolean() ? "yes" : "no",
-                "--cluster-allow-reads-when-down", random.nextInt(4) == 0 ? "yes" : "no"));
+                "--repl-diskless-sync-delay", "0", "--requirepass", OLD_PASSWORD, "--masterauth", OLD_PASSWORD));
+        directives.addAll(more);
         directives.addAll(setting.directives());
-        if (random.nextBoolean()) {
-            // as granary up and the container image do
-            directives.addAll(List.of("--cluster-shared", "users functions settings"));
-        }
         Simulation.note(count + " shards with " + replicas + " replicas each: " + String.join(" ", directives));
         for (int shard = 0; shard < count; shard++) {
             shards.add(new ArrayList<>());
@@ -68,6 +62,19 @@ final class Site implements AutoCloseable {
                 shards.getLast().add(newServer("zone-" + (shard + copy) % 3, OLD_PASSWORD));
             }
         }
+    }
+
+    static Site random(Path folders, Setting setting, RandomGenerator random) throws IOException {
+        int nodeTimeoutMs = random.nextInt(1, 3) * 1000;
+        int count = Math.min(3, random.nextInt(1, 7));
+        int replicas = Math.max(setting.hasSwitch() ? 1 : 0, List.of(0, 1, 1, 1, 1, 2).get(random.nextInt(6)));
+        List<String> more = new ArrayList<>(List.of("--cluster-require-full-coverage", random.nextBoolean() ? "yes" : "no",
+                "--cluster-allow-reads-when-down", random.nextInt(4) == 0 ? "yes" : "no"));
+        if (random.nextBoolean()) {
+            // as granary up and the container image do
+            more.addAll(List.of("--cluster-shared", "users functions settings"));
+        }
+        return new Site(folders, setting, nodeTimeoutMs, count, replicas, more);
     }
 
     /** Starts an empty node on a new machine. */
