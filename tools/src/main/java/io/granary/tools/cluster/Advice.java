@@ -68,8 +68,8 @@ final class Advice {
             case NODE_LOGIN -> problem.advice() + ": run " + survey.command("call", "CONFIG SET masterauth PASSWORD");
             case PAUSED -> "Wait for the end of the pause, or run " + only(node, "CLIENT UNPAUSE");
             case MEMORY_FULL -> room(node);
-            case SAVE_FAILED -> "Make room on its disk, and run " + onAllWith(node, problem, "BGSAVE");
-            case REWRITE_FAILED -> "Make room on its disk, and run " + onAllWith(node, problem, "BGREWRITEAOF");
+            case SAVE_FAILED -> saveAgain(node, problem, "BGSAVE");
+            case REWRITE_FAILED -> saveAgain(node, problem, "BGREWRITEAOF");
             case REPLICA_SLOW -> largerBuffers(node, problem.number("waiting-bytes", 0));
             case REPLICA_SMALL -> involved.stream().findFirst()
                     .map(replica -> beforeLimit(List.of(replica), (double) node.maxMemory())
@@ -87,8 +87,8 @@ final class Advice {
     }
 
     /** One call reaches one node, or all. */
-    private String onAllWith(NodeReport node, NodeProblem problem, String command) {
-        return survey.saying(problem).size() > 1 ? survey.command("call", command) : only(node, command);
+    private String saveAgain(NodeReport node, NodeProblem problem, String command) {
+        return "Make room on its disk, and run " + (survey.saying(problem).size() > 1 ? survey.command("call", command) : only(node, command));
     }
 
     // ---- problems that follow from others ----
@@ -111,20 +111,18 @@ final class Advice {
 
     /** A primary that waits for a node that is down counts as failed, so the others may lack a majority. */
     private Optional<String> awaited() {
-        return survey.primaries().stream().flatMap(primary -> primary.problems().stream()
-                .filter(problem -> problem.is(ProblemCode.AWAITS_REPLICA)).flatMap(problem -> starting(survey.involved(problem))
-                        .map(start -> survey.sentence(primary, problem) + ". " + start).stream())).findFirst();
+        return survey.complaints().filter(each -> each.node().reachable() && each.problem().is(ProblemCode.AWAITS_REPLICA))
+                .flatMap(each -> starting(survey.involved(each.problem())).map(start -> survey.sentence(each) + ". " + start).stream()).findFirst();
     }
 
     /** A refused certificate or login explains a link that fails, so the network comes last. */
     private Optional<String> root(List<NodeReport> nodes, Set<ProblemCode> codes) {
-        record Root(NodeReport node, NodeProblem problem) {}
-        return nodes.stream().flatMap(node -> node.problems().stream().map(problem -> new Root(node, problem)))
-                .filter(root -> root.problem.isOneOf(codes))
-                .filter(root -> !root.problem.is(NODE_UNREACHABLE)
-                        || survey.involved(root.problem).stream().anyMatch(other -> other.runs() && nodes.contains(other)))
-                .min(Comparator.comparing(root -> root.problem.is(NODE_UNREACHABLE)))
-                .map(root -> survey.sentence(root.node, root.problem) + ". " + about(root.node, root.problem));
+        return nodes.stream().flatMap(node -> node.problems().stream().map(problem -> new Complaint(node, problem)))
+                .filter(root -> root.problem().isOneOf(codes))
+                .filter(root -> !root.problem().is(NODE_UNREACHABLE)
+                        || survey.involved(root.problem()).stream().anyMatch(other -> other.runs() && nodes.contains(other)))
+                .min(Comparator.comparing(root -> root.problem().is(NODE_UNREACHABLE)))
+                .map(root -> survey.sentence(root) + ". " + about(root.node(), root.problem()));
     }
 
     // ---- nodes that are down ----

@@ -41,7 +41,9 @@ record Availability(Survey survey, SlotSet unserved, SlotSet readOnly) {
     }
 
     /** Whether a problem stops the clients of a node's standalone port, although the slot of the server is served. */
-    boolean closesPort(NodeReport node, NodeProblem problem) {
+    boolean closesPort(Complaint complaint) {
+        NodeReport node = complaint.node();
+        NodeProblem problem = complaint.problem();
         if (problem.is(ProblemCode.STANDALONE_UNSERVED)) {
             return true;
         }

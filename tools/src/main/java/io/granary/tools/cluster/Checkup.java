@@ -6,21 +6,21 @@ import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.Finding.Urgency;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Finds the problems that only several nodes together show, and joins them with those that the nodes report. */
 public final class Checkup {
 
     private static final int RANGES_SHOWN = 5;
     private static final int DAYS_BETWEEN_BACKUPS = 2;
-    private static final long SECONDS_A_DAY = 86_400;
     private static final long MICROS = 1_000_000;
     /** What the nodes report about the members and the slots of the cluster. */
     private static final Set<Kind> OF_STRUCTURE =
@@ -28,13 +28,11 @@ public final class Checkup {
 
     private final Survey survey;
     private final Availability availability;
-    private final int replicasLeast;
     private final List<Finding> findings = new ArrayList<>();
 
-    private Checkup(Survey survey, int replicasLeast) {
+    private Checkup(Survey survey) {
         this.survey = survey;
         this.availability = Availability.of(survey);
-        this.replicasLeast = replicasLeast;
     }
 
     /**
@@ -46,7 +44,7 @@ public final class Checkup {
         Checkup checkup = run(survey, replicasLeast, _ -> true);
         checkup.backup();
         checkup.findings.addAll(new ClusterPromise(survey).findings());
-        checkup.findings.addAll(builds(survey));
+        checkup.builds(survey.members().answering().stream().filter(NodeReport::isGranary).toList());
         return checkup.findings.stream().sorted(Finding.MOST_URGENT_FIRST).toList();
     }
 
@@ -56,11 +54,11 @@ public final class Checkup {
     }
 
     private static Checkup run(Survey survey, int replicasLeast, Predicate<Finding> reported) {
-        Survey members = survey.members();
-        boolean some = !members.answering().isEmpty();
-        Checkup checkup = new Checkup(some ? members : survey, replicasLeast);
-        if (some) {
-            survey.outsiders().forEach(node -> checkup.outsider(node, members.answering().getFirst()));
+        List<NodeReport> members = survey.members().answering();
+        Checkup checkup = new Checkup(members.isEmpty() ? survey : survey.members());
+        if (!members.isEmpty()) {
+            survey.outsiders().forEach(node -> checkup.add(Kind.NODE_OUTSIDE, node, node.address() + " belongs to no cluster; granary add-node "
+                    + node.address() + " " + members.getFirst().address() + " adds it to this one"));
         }
         checkup.refusals();
         checkup.nodesDown();
@@ -71,13 +69,12 @@ public final class Checkup {
         checkup.views();
         checkup.acquaintance();
         checkup.epochs();
-        checkup.replicas();
+        checkup.replicas(replicasLeast);
         return checkup;
     }
 
-    private void outsider(NodeReport node, NodeReport member) {
-        findings.add(Finding.of(Kind.NODE_OUTSIDE, node, node.address() + " belongs to no cluster; granary add-node "
-                + node.address() + " " + member.address() + " adds it to this one"));
+    private void add(Kind kind, NodeReport node, String text) {
+        findings.add(Finding.of(kind, node, text));
     }
 
     /** The nodes that run, but do not tell their state. Mostly all of them have the same reason. */
@@ -89,8 +86,7 @@ public final class Checkup {
             NodeReport first = nodes.getFirst();
             String verb = nodes.size() == 1 ? " refuses" : " and " + Phrases.count(nodes.size() - 1, "other node", "other nodes") + " refuse";
             findings.add(new Finding(Kind.NODE_DOWN, first.address() + verb + " this tool: " + problem,
-                    first.locksOut() ? new Advice(survey).entrance(nodes) : "",
-                    nodes.stream().map(node -> node.address().toString()).toList(), SlotSet.EMPTY).with(Urgency.LOCKED_OUT));
+                    first.locksOut() ? new Advice(survey).entrance(nodes) : "", addresses(nodes), SlotSet.EMPTY).with(Urgency.LOCKED_OUT));
         });
     }
 
@@ -110,11 +106,8 @@ public final class Checkup {
                     "", List.of(), uncovered).with(Urgency.NO_OWNER));
         }
         if (!several.isEmpty()) {
-            List<String> owners = survey.primaries().stream()
-                    .filter(primary -> primary.slots().intersects(several))
-                    .map(primary -> primary.address().toString()).toList();
-            findings.add(new Finding(Kind.SLOT_OWNERS,
-                    slots(several) + " with several owners: " + String.join(", ", owners), "", owners, several));
+            List<String> owners = addresses(survey.primaries().stream().filter(primary -> primary.slots().intersects(several)).toList());
+            findings.add(new Finding(Kind.SLOT_OWNERS, slots(several) + " with several owners: " + String.join(", ", owners), "", owners, several));
         }
     }
 
@@ -141,14 +134,9 @@ public final class Checkup {
 
     private void acquaintance() {
         for (NodeReport witness : witnesses()) {
-            Set<String> known = witness.known().stream().filter(entry -> !entry.inHandshake()).map(NodeEntry::id)
-                    .collect(Collectors.toSet());
-            for (NodeReport node : survey.answering()) {
-                if (!known.contains(node.id())) {
-                    findings.add(Finding.of(Kind.NODE_UNKNOWN, witness,
-                            witness.address() + " does not know " + node.address()));
-                }
-            }
+            Set<String> known = witness.known().stream().filter(entry -> !entry.inHandshake()).map(NodeEntry::id).collect(Collectors.toSet());
+            survey.answering().stream().filter(node -> !known.contains(node.id()))
+                    .forEach(node -> add(Kind.NODE_UNKNOWN, witness, witness.address() + " does not know " + node.address()));
         }
     }
 
@@ -157,47 +145,46 @@ public final class Checkup {
         for (NodeReport primary : survey.primaries()) {
             NodeReport other = holders.putIfAbsent(primary.self().configEpoch(), primary);
             if (other != null && !primary.slots().isEmpty() && !other.slots().isEmpty()) {
-                findings.add(Finding.of(Kind.EPOCH_COLLISION, primary, primary.address() + " and " + other.address()
-                        + " have the same config epoch " + primary.self().configEpoch()));
+                add(Kind.EPOCH_COLLISION, primary,
+                        primary.address() + " and " + other.address() + " have the same config epoch " + primary.self().configEpoch());
             }
         }
     }
 
-    private void replicas() {
+    private void replicas(int least) {
         List<NodeReport> owners = survey.primaries().stream().filter(primary -> !primary.slots().isEmpty()).toList();
         boolean some = owners.stream().anyMatch(primary -> !survey.replicasOf(primary).isEmpty());
         for (NodeReport primary : owners) {
             int count = survey.replicasOf(primary).size();
-            if (count < replicasLeast) {
-                findings.add(Finding.of(Kind.REPLICAS_FEW, primary,
-                        primary.address() + " has " + count + " replicas, not " + replicasLeast));
+            if (count < least) {
+                add(Kind.REPLICAS_FEW, primary, primary.address() + " has " + count + " replicas, not " + least);
             } else if (count == 0 && some) {
-                findings.add(Finding.of(Kind.REPLICA_NONE, primary, primary.address() + " has no replica"));
+                add(Kind.REPLICA_NONE, primary, primary.address() + " has no replica");
             }
         }
-        hosts(owners);
-        findings.addAll(inOneZone(survey));
+        inOnePlace(owners, node -> node.location().host())
+                .forEach(primary -> add(Kind.SAME_HOST, primary, "all replicas of " + primary.address() + " are on its own host"));
+        inOnePlace(survey.primaries(), NodeReport::zone)
+                .forEach(primary -> add(Kind.SAME_ZONE, primary, "all replicas of " + primary.address() + " are in its own zone, " + primary.zone()));
     }
 
-    /** The shards with replicas whose nodes are all in one availability zone, although the cluster has several. */
-    private static List<Finding> inOneZone(Survey survey) {
-        boolean several = survey.answering().stream().map(NodeReport::zone).distinct().count() > 1;
-        return survey.primaries().stream()
-                .filter(primary -> several && !primary.zone().isEmpty() && !survey.replicasOf(primary).isEmpty()
-                        && survey.replicasOf(primary).stream().allMatch(replica -> replica.zone().equals(primary.zone())))
-                .map(primary -> Finding.of(Kind.SAME_ZONE, primary,
-                        "all replicas of " + primary.address() + " are in its own zone, " + primary.zone())).toList();
+    /** The primaries that have all their replicas in their own place, although the cluster has several places. */
+    private Stream<NodeReport> inOnePlace(List<NodeReport> primaries, Function<NodeReport, String> place) {
+        boolean several = survey.answering().stream().map(place).distinct().count() > 1;
+        return primaries.stream().filter(primary -> several && !place.apply(primary).isEmpty()
+                && survey.replicasOf(primary).stream().map(place).distinct().toList().equals(List.of(place.apply(primary))));
     }
 
-    /** A warning if the nodes of Granary run different builds. Other servers in the cluster are there by intention. */
-    private static List<Finding> builds(Survey survey) {
-        List<NodeReport> nodes = survey.members().answering().stream().filter(NodeReport::isGranary).toList();
-        if (nodes.stream().map(NodeReport::build).distinct().count() < 2) {
-            return List.of();
+    /** @param nodes those of Granary. Other servers in the cluster are there by intention */
+    private void builds(List<NodeReport> nodes) {
+        if (nodes.stream().map(NodeReport::build).distinct().count() > 1) {
+            findings.add(new Finding(Kind.BUILDS_DIFFER, "the nodes run different builds: " + buildsText(nodes),
+                    "Install one version on all machines, and restart the other nodes with it", addresses(nodes), SlotSet.EMPTY));
         }
-        return List.of(new Finding(Kind.BUILDS_DIFFER, "the nodes run different builds: " + buildsText(nodes),
-                "Install one version on all machines, and restart the other nodes with it",
-                nodes.stream().map(node -> node.address().toString()).toList(), SlotSet.EMPTY));
+    }
+
+    private static List<String> addresses(List<NodeReport> nodes) {
+        return nodes.stream().map(node -> node.address().toString()).toList();
     }
 
     /** Each build with the addresses of the nodes that run it. */
@@ -207,22 +194,9 @@ public final class Checkup {
         return addresses.entrySet().stream().map(build -> build.getKey() + " on " + build.getValue()).collect(Collectors.joining("; "));
     }
 
-    private void hosts(List<NodeReport> owners) {
-        Set<String> hosts = new HashSet<>();
-        survey.answering().forEach(node -> hosts.add(node.location().host()));
-        for (NodeReport primary : owners) {
-            List<NodeReport> replicas = survey.replicasOf(primary);
-            boolean together = replicas.stream().allMatch(each -> each.location().host().equals(primary.location().host()));
-            if (hosts.size() > 1 && !replicas.isEmpty() && together) {
-                findings.add(Finding.of(Kind.SAME_HOST, primary,
-                        "all replicas of " + primary.address() + " are on its own host"));
-            }
-        }
-    }
-
     private void backup() {
         long now = survey.answering().stream().mapToLong(node -> node.info().number("server_time_usec") / MICROS).max().orElse(0);
-        long days = (now - survey.lastBackup()) / SECONDS_A_DAY;
+        long days = (now - survey.lastBackup()) / Guesses.SECONDS_A_DAY;
         if (survey.lastBackup() > 0 && days >= DAYS_BETWEEN_BACKUPS) {
             findings.add(new Finding(Kind.BACKUP_OLD, "the last backup is " + days + " days old",
                     "Run " + survey.command("backup", "backup-$(date +%F)"), List.of(), SlotSet.EMPTY));
@@ -231,11 +205,7 @@ public final class Checkup {
 
     /** The number of slots and their ranges, for people. */
     public static String slots(SlotSet slots) {
-        return slots.size() + (slots.size() == 1 ? " slot (" : " slots (") + brief(slots) + ")";
-    }
-
-    private static String brief(SlotSet slots) {
         String first = slots.ranges().stream().limit(RANGES_SHOWN).map(Object::toString).collect(Collectors.joining(" "));
-        return slots.ranges().size() > RANGES_SHOWN ? first + " ..." : first;
+        return slots.size() + (slots.size() == 1 ? " slot (" : " slots (") + first + (slots.ranges().size() > RANGES_SHOWN ? " ...)" : ")");
     }
 }

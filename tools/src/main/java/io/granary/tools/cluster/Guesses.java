@@ -1,6 +1,7 @@
 package io.granary.tools.cluster;
 
 import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
@@ -19,11 +20,11 @@ final class Guesses {
     /** The next write may need more than the last percent. */
     private static final double FULL = 0.99;
     private static final int DAYS_TO_RENEW = 14;
-    private static final long SECONDS_A_DAY = 86_400;
+    static final long SECONDS_A_DAY = 86_400;
 
     private final NodeReport node;
     private final InfoText info;
-    private final List<NodeProblem> problems = new ArrayList<>();
+    private final List<Problem> problems = new ArrayList<>();
 
     private Guesses(NodeReport node) {
         this.node = node;
@@ -39,7 +40,7 @@ final class Guesses {
         guesses.replication();
         guesses.features();
         guesses.certificates();
-        return guesses.problems;
+        return guesses.problems.stream().map(NodeProblem::guess).toList();
     }
 
     /** A node that runs, but has not answered all questions. */
@@ -47,26 +48,26 @@ final class Guesses {
         ProblemCode code = node.loads() ? ProblemCode.LOADING : reason.equals(NodeReport.PAUSED) ? ProblemCode.PAUSED
                 : reason.startsWith("BUSY") ? ProblemCode.SCRIPT_BUSY
                 : NodeReport.isFull(reason) ? ProblemCode.CLIENTS_FULL : ProblemCode.LOOP_STALLED;
-        return new Guesses(node).ofOwnSlots(code, Effect.NO_SERVICE, "runs, but does not tell its state: " + reason);
+        return NodeProblem.guess(new Guesses(node).ofOwnSlots(code, Effect.NO_SERVICE, "runs, but does not tell its state: " + reason));
     }
 
     static NodeProblem stateFail(NodeReport node) {
-        String cause = "says cluster_state:" + node.state() + (node.downReason().isEmpty() ? "" : " (" + node.downReason() + ")");
+        String cause = "says cluster_state:" + node.state() + reason(node.cluster(), "cluster_down_reason");
         return new NodeProblem(STATE_FAIL, Effect.NO_SERVICE, 0, SlotSet.ALL, List.of(), cause, "", Map.of());
     }
 
     /** A node without slots has no clients that need it. */
-    private NodeProblem ofOwnSlots(ProblemCode code, Effect effect, String cause) {
-        return NodeProblem.guess(code, node.slots().isEmpty() ? Effect.AT_RISK : effect, node.slots(), cause);
+    private Problem ofOwnSlots(ProblemCode code, Effect effect, String cause) {
+        return Problem.of(code, node.slots().isEmpty() ? Effect.AT_RISK : effect, cause).in(node.slots());
     }
 
     private void cluster() {
         if (info.number("loading") == 1) {
             problems.add(ofOwnSlots(ProblemCode.LOADING, Effect.NO_SERVICE, "is loading its data"));
         }
-        node.known().stream().filter(entry -> entry.isFailing() && entry.address() != null).forEach(entry -> problems.add(NodeProblem.guess(
-                ProblemCode.NODE_UNREACHABLE, Effect.AT_RISK, SlotSet.EMPTY,
-                "takes " + entry.address() + " for " + (entry.failed() ? "failed" : "failing")).with(entry.address().toString())));
+        node.known().stream().filter(entry -> entry.isFailing() && entry.address() != null).forEach(entry -> problems.add(Problem.of(
+                ProblemCode.NODE_UNREACHABLE, Effect.AT_RISK,
+                "takes " + entry.address() + " for " + (entry.failed() ? "failed" : "failing")).with(List.of(entry.address().toString()))));
     }
 
     private void memory() {
@@ -86,16 +87,16 @@ final class Guesses {
     private void files() {
         if (info.text("aof_last_write_status").equals("err")) {
             problems.add(ofOwnSlots(ProblemCode.AOF_FAILED, Effect.NO_WRITES, (node.isPrimary() ? "refuses writes, because it " : "")
-                    + "cannot write its append-only file" + reason("aof_last_write_error")));
+                    + "cannot write its append-only file" + reason(info, "aof_last_write_error")));
         } else if (info.text("rdb_last_bgsave_status").equals("err")) {
             // INFO does not tell whether stop-writes-on-bgsave-error applies
             problems.add(ofOwnSlots(ProblemCode.SAVE_FAILED, Effect.AT_RISK, (node.isPrimary() ? "may refuse writes, because it " : "")
-                    + "could not save its data" + reason("rdb_last_bgsave_error")));
+                    + "could not save its data" + reason(info, "rdb_last_bgsave_error")));
         }
     }
 
     /** Only Granary tells the reason. */
-    private String reason(String field) {
+    private static String reason(InfoText info, String field) {
         return info.text(field).isEmpty() ? "" : " (" + info.text(field) + ")";
     }
 
@@ -103,28 +104,27 @@ final class Guesses {
         if (!node.inStep() && info.number("loading") != 1) {
             String reason = !info.text("master_link_down_reason").isEmpty() ? ": " + info.text("master_link_down_reason")
                     : info.number("master_sync_in_progress") == 1 ? " yet: it receives all data" : "";
-            problems.add(NodeProblem.guess(ProblemCode.REPLICA_LINK, Effect.AT_RISK, SlotSet.EMPTY, "has no link to its primary" + reason));
+            problems.add(Problem.of(ProblemCode.REPLICA_LINK, Effect.AT_RISK, "has no link to its primary" + reason));
         }
-        info.fields().forEach((field, value) -> {
-            InfoText parts = InfoText.parse(field.startsWith("slow_slave") ? value.replace('=', ':').replace(',', '\n') : "");
+        info.fields().keySet().stream().filter(field -> field.startsWith("slow_slave")).map(info::parts).forEach(parts -> {
             // a client that has sent SYNC by hand has no port
             if (parts.text("port").matches("\\d{1,5}")) {
                 String replica = parts.text("ip") + ":" + parts.text("port");
-                problems.add(NodeProblem.guess(ProblemCode.REPLICA_SLOW, Effect.AT_RISK, SlotSet.EMPTY,
+                problems.add(Problem.of(ProblemCode.REPLICA_SLOW, Effect.AT_RISK,
                                 "sends all data to " + replica + " again and again, because clients write faster than it receives")
-                        .with(replica).fact("waiting-bytes", parts.number("waiting_bytes")));
+                        .with(List.of(replica)).fact("waiting-bytes", parts.number("waiting_bytes")));
             }
         });
     }
 
     private void features() {
         if (info.text("following_up").equals("0")) {
-            problems.add(NodeProblem.guess(ProblemCode.FOLLOWING_STALLED, Effect.AT_RISK, SlotSet.EMPTY,
+            problems.add(Problem.of(ProblemCode.FOLLOWING_STALLED, Effect.AT_RISK,
                     "does not keep up with " + info.text("following_source") + ", which it follows: " + info.text("following_problem")));
         }
         // a primary that has as many keys again was filled on purpose, for example from a backup
         if (node.isPrimary() && info.number("flushed_keys_kept") > node.keys()) {
-            problems.add(NodeProblem.guess(ProblemCode.KEYS_FLUSHED, Effect.NONE, SlotSet.EMPTY, "keeps the keys of a flush")
+            problems.add(Problem.of(ProblemCode.KEYS_FLUSHED, Effect.NONE, "keeps the keys of a flush")
                     .fact("keys", info.number("flushed_keys_kept")));
         }
     }
@@ -137,7 +137,7 @@ final class Guesses {
             long seconds = info.number("tls_" + owner + "_cert_expires_in_seconds");
             long days = Math.floorDiv(seconds, SECONDS_A_DAY);
             if (!serial.isEmpty() && !serial.equals("none") && !told && days < DAYS_TO_RENEW) {
-                problems.add(NodeProblem.guess(ProblemCode.CERTIFICATE_EXPIRES, Effect.NONE, SlotSet.EMPTY,
+                problems.add(Problem.of(ProblemCode.CERTIFICATE_EXPIRES, Effect.NONE,
                                 "has a " + (owner.equals("ca") ? "CA" : owner) + " certificate that "
                                         + (days < 0 ? "has expired" : "expires in " + Phrases.count(days, "day", "days")))
                         .fact("seconds-left", seconds));

@@ -29,6 +29,11 @@ public record InfoText(Map<String, String> fields) {
         return Long.parseLong(fields.getOrDefault(field, "-1"));
     }
 
+    /** The parts of a field such as {@code ip=10.0.0.1,port=7001}. */
+    public InfoText parts(String field) {
+        return parse(text(field).replace('=', ':').replace(',', '\n'));
+    }
+
     /** The server and its version from the section {@code server}, such as {@code valkey 8.0.1}; empty without this section. */
     public String version() {
         for (String server : List.of("granary", "valkey", "redis")) {

@@ -38,9 +38,9 @@ public record MemoryLimit(
     /** The limits in a reply to INFO, {@code maxmemory} first. */
     static List<MemoryLimit> of(Address node, InfoText info) {
         List<MemoryLimit> limits = new ArrayList<>();
-        info.fields().forEach((field, text) -> {
+        info.fields().keySet().forEach(field -> {
             if (field.startsWith(GROUP_FIELD)) {
-                InfoText parts = InfoText.parse(text.replace('=', ':').replace(',', '\n'));
+                InfoText parts = info.parts(field);
                 limits.add(new MemoryLimit(node, field.substring(GROUP_FIELD.length()), parts.number("bytes"), parts.number("limit"),
                         !parts.text("policy").equals(NO_EVICTION), parts.number("evicted"), parts.text("scope").equals("cluster")));
             }

@@ -9,6 +9,7 @@ import static io.granary.node.problem.ProblemCode.SHARD_FAILED;
 import static io.granary.node.problem.ProblemCode.SLOTS_UNOWNED;
 import static io.granary.node.problem.ProblemCode.SLOT_OPEN;
 import static io.granary.node.problem.ProblemCode.UNCONFIRMED_SLOTS;
+import static io.granary.tools.cluster.Guesses.SECONDS_A_DAY;
 
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.ProblemCode;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** Makes findings of the problems that the nodes report. Nodes that say the same share one finding. */
 final class NodeFindings {
@@ -29,16 +31,12 @@ final class NodeFindings {
     /** The reasons for {@code cluster_state:fail}. */
     static final Set<ProblemCode> OF_CLUSTER_STATE = Set.of(NO_CLUSTER, NO_MAJORITY, AWAITS_REPLICA, SHARD_FAILED, SLOTS_UNOWNED, UNCONFIRMED_SLOTS);
 
-    private static final long SECONDS_A_DAY = 86_400;
-
     private final Survey survey;
     private final Availability availability;
     private final Advice advice;
     private final List<Finding> findings = new ArrayList<>();
 
     private record Statement(Kind kind, String cause) {}
-
-    private record Witness(NodeReport node, NodeProblem problem) {}
 
     private NodeFindings(Survey survey, Availability availability) {
         this.survey = survey;
@@ -48,13 +46,9 @@ final class NodeFindings {
 
     static List<Finding> in(Survey survey, Availability availability) {
         NodeFindings found = new NodeFindings(survey, availability);
-        Map<Statement, List<Witness>> statements = new LinkedHashMap<>();
-        for (NodeReport node : survey.reports()) {
-            node.problems().stream().filter(problem -> !found.isToldOtherwise(node, problem)).forEach(problem -> statements
-                    .computeIfAbsent(new Statement(found.kind(node, problem), problem.cause()), _ -> new ArrayList<>())
-                    .add(new Witness(node, problem)));
-        }
-        statements.forEach(found::add);
+        survey.complaints().filter(each -> !found.isToldOtherwise(each.node(), each.problem())).collect(Collectors.groupingBy(
+                each -> new Statement(found.kind(each.node(), each.problem()), each.problem().cause()), LinkedHashMap::new, Collectors.toList()))
+                .forEach(found::add);
         found.flushedKeys();
         survey.answering().forEach(found::openSlots);
         return found.findings;
@@ -67,20 +61,23 @@ final class NodeFindings {
                 || (problem.is(SHARD_FAILED) || problem.is(SLOTS_UNOWNED)) && node.ok();
     }
 
-    private void add(Statement statement, List<Witness> witnesses) {
+    private void add(Statement statement, List<Complaint> complaints) {
         // a primary whose clients suffer speaks for the others
-        Witness first = witnesses.stream().min(Comparator.comparing(this::urgency)).orElseThrow();
-        List<NodeReport> nodes = witnesses.stream().map(Witness::node).distinct().toList();
-        boolean aboutOthers = first.problem.is(NODE_UNREACHABLE) || first.problem.is(ProblemCode.REPLICA_SLOW);
-        List<String> affected = aboutOthers ? first.problem.nodes() : nodes.stream().map(node -> node.address().toString()).toList();
-        SlotSet slots = witnesses.stream().map(witness -> witness.problem.slots()).reduce(SlotSet.EMPTY, SlotSet::plus);
-        findings.add(new Finding(statement.kind, survey.sentence(first.node, first.problem), advice.about(first.node, first.problem),
-                affected, slots, urgency(first), first.problem));
+        Complaint first = complaints.stream().min(Comparator.comparing(this::urgency)).orElseThrow();
+        boolean aboutOthers = first.problem().is(NODE_UNREACHABLE) || first.problem().is(ProblemCode.REPLICA_SLOW);
+        List<String> affected = aboutOthers ? first.problem().nodes() : addresses(complaints);
+        SlotSet slots = complaints.stream().map(complaint -> complaint.problem().slots()).reduce(SlotSet.EMPTY, SlotSet::plus);
+        findings.add(new Finding(statement.kind, survey.sentence(first), advice.about(first.node(), first.problem()),
+                affected, slots, urgency(first), first.problem()));
     }
 
-    private Urgency urgency(Witness witness) {
-        NodeProblem problem = witness.problem;
-        SlotSet own = problem.slots().and(witness.node.slots());
+    private static List<String> addresses(List<Complaint> complaints) {
+        return complaints.stream().map(complaint -> complaint.node().address().toString()).distinct().toList();
+    }
+
+    private Urgency urgency(Complaint complaint) {
+        NodeProblem problem = complaint.problem();
+        SlotSet own = problem.slots().and(complaint.node().slots());
         if (problem.is(ProblemCode.NODES_FILE_FAILED) && !(survey.down().isEmpty() && availability.unserved().isEmpty())) {
             // the node refuses the commands that replace or remove other nodes
             return Urgency.LOCKED_OUT;
@@ -95,7 +92,7 @@ final class NodeFindings {
         if (problem.effect() == Effect.NO_WRITES && own.intersects(availability.readOnly())) {
             return Urgency.WRITES_REFUSED;
         }
-        if (availability.closesPort(witness.node, problem)) {
+        if (availability.closesPort(complaint)) {
             return Urgency.STANDALONE_FAILS;
         }
         return problem.is(ProblemCode.CERTIFICATE_EXPIRES) && problem.number("seconds-left", SECONDS_A_DAY) < SECONDS_A_DAY ? Urgency.DEADLINE
@@ -125,13 +122,12 @@ final class NodeFindings {
 
     /** One command has emptied all primaries. The keys can come back only for some minutes. */
     private void flushedKeys() {
-        List<Witness> emptied = survey.primaries().stream().flatMap(node -> node.problems().stream()
-                .filter(problem -> problem.is(KEYS_FLUSHED)).map(problem -> new Witness(node, problem))).toList();
+        List<Complaint> emptied = survey.complaints()
+                .filter(each -> each.node().reachable() && each.node().isPrimary() && each.problem().is(KEYS_FLUSHED)).toList();
         if (!emptied.isEmpty()) {
-            long keys = emptied.stream().mapToLong(witness -> witness.problem.number("keys", 0)).sum();
+            long keys = emptied.stream().mapToLong(complaint -> complaint.problem().number("keys", 0)).sum();
             findings.add(new Finding(Kind.KEYS_FLUSHED, "FLUSHALL or FLUSHDB has just deleted " + Phrases.count(keys, "key", "keys"),
-                    advice.undo(), emptied.stream().map(witness -> witness.node.address().toString()).toList(), SlotSet.EMPTY,
-                    Urgency.DEADLINE, emptied.getFirst().problem));
+                    advice.undo(), addresses(emptied), SlotSet.EMPTY, Urgency.DEADLINE, emptied.getFirst().problem()));
         }
     }
 

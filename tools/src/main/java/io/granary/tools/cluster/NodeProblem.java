@@ -1,12 +1,12 @@
 package io.granary.tools.cluster;
 
 import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.resp.Frame;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Replies;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -48,22 +48,14 @@ public record NodeProblem(
         return ranges.isEmpty() ? SlotSet.EMPTY : SlotSet.of(Arrays.stream(ranges.split(" ")).map(NodeEntry::range).toList());
     }
 
-    static NodeProblem guess(ProblemCode code, Effect effect, SlotSet slots, String cause) {
-        return new NodeProblem(code.label(), effect, 0, slots, List.of(), cause, code.advice(), Map.of());
-    }
-
-    NodeProblem with(String involved) {
-        return new NodeProblem(code, effect, sinceMs, slots, List.of(involved), cause, advice, facts);
+    /** What the node would report if it could. */
+    static NodeProblem guess(Problem problem) {
+        return new NodeProblem(problem.code().label(), problem.effect(), 0, problem.slots(), problem.nodes(), problem.cause(),
+                problem.code().advice(), problem.facts());
     }
 
     NodeProblem in(SlotSet concerned) {
         return new NodeProblem(code, effect, sinceMs, concerned, nodes, cause, advice, facts);
-    }
-
-    NodeProblem fact(String name, long value) {
-        Map<String, String> more = new HashMap<>(facts);
-        more.put(name, Long.toString(value));
-        return new NodeProblem(code, effect, sinceMs, slots, nodes, cause, advice, more);
     }
 
     /** A fact that is a number, or the other value if the node does not tell it. */
@@ -83,10 +75,5 @@ public record NodeProblem(
 
     boolean isOneOf(Set<ProblemCode> codes) {
         return codes.stream().anyMatch(this::is);
-    }
-
-    /** Whether reads or writes fail. */
-    public boolean hitsClients() {
-        return effect == Effect.NO_SERVICE || effect == Effect.NO_WRITES;
     }
 }

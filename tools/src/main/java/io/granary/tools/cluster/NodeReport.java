@@ -44,20 +44,21 @@ public record NodeReport(
     static final String HANDSHAKE_FAILS = "the TLS handshake fails: ";
     private static final String NO_PASSWORD = "asks for a password: -a, or GRANARY_PASSWORD";
 
-    /** The report of a node that does not answer PROBLEMS. */
-    public NodeReport(
-            Address address, @Nullable String problem, boolean refused, @Nullable NodeEntry self, List<NodeEntry> known, InfoText cluster,
-            InfoText info, long keys) {
-        this(address, problem, refused, self, known, cluster, info, keys, null);
-    }
-
     /** The number of commands that the node has run for this report. */
     public int commands(Access access) {
         return QUESTIONS + (told == null ? 0 : 1) + (access.password() == null ? 0 : 1);
     }
 
-    /** Asks the node at {@code address}. No question reads keys, because a read may wait for a lease, a quorum or a script. */
     static NodeReport of(Address address, Access access) {
+        return of(address, access, true);
+    }
+
+    /**
+     * Asks the node at {@code address}. No question reads keys, because a read may wait for a lease, a quorum or a script.
+     *
+     * @param member whether to ask it about its cluster
+     */
+    static NodeReport of(Address address, Access access, boolean member) {
         List<NodeProblem> told = null;
         boolean answered = false;
         InfoText info = NOTHING;
@@ -65,25 +66,26 @@ public record NodeReport(
             told = askProblems(connection);
             answered = true;
             if (holdsAllCommands(told)) {
-                return new NodeReport(address, PAUSED, false, null, List.of(), NOTHING, NOTHING, -1, told);
+                throw new IOException(PAUSED);
             }
             info = InfoText.parse(connection.text("INFO"));
-            List<NodeEntry> known = NodeEntry.parseAll(connection.text("CLUSTER", "NODES"));
-            NodeEntry self = known.stream().filter(NodeEntry::myself).findFirst()
+            List<NodeEntry> known = member ? NodeEntry.parseAll(connection.text("CLUSTER", "NODES")) : List.of();
+            NodeEntry self = !member ? null : known.stream().filter(NodeEntry::myself).findFirst()
                     .orElseThrow(() -> new IOException("the node does not know itself"));
-            InfoText cluster = InfoText.parse(connection.text("CLUSTER", "INFO"));
+            InfoText cluster = InfoText.parse(member ? connection.text("CLUSTER", "INFO") : "cluster_state:ok");
             return new NodeReport(address, null, false, self, known, cluster, info, Databases.keys(info), told);
         } catch (IOException | IllegalArgumentException | IllegalStateException e) {
             // Redis answers only few commands until its data are loaded
             String problem = info.number("loading") != 1 ? reason(e, access)
                     : LOADING + info.text("loading_loaded_perc") + " %, about " + info.text("loading_eta_seconds") + " s left";
-            return new NodeReport(address, problem, isRefusal(e), null, List.of(), NOTHING, NOTHING, -1,
+            // a node that is loading or runs a script refuses nothing, and will answer later
+            return new NodeReport(address, problem, e instanceof ErrorReply && !isBusy(Reason.of(e)), null, List.of(), NOTHING, NOTHING, -1,
                     answered && told == null ? List.of() : told);
         }
     }
 
     /** Returns null if the node does not have the command, or denies it to the user. */
-    static @Nullable List<NodeProblem> askProblems(Connection connection) throws IOException {
+    private static @Nullable List<NodeProblem> askProblems(Connection connection) throws IOException {
         try {
             return NodeProblem.parseAll(connection.call("PROBLEMS"));
         } catch (ErrorReply refusal) {
@@ -104,11 +106,6 @@ public record NodeReport(
         return problem.startsWith("ERR max number of clients");
     }
 
-    /** Whether the node refused the query. A node that is loading or runs a script is only busy, and will answer later. */
-    static boolean isRefusal(Exception e) {
-        return e instanceof ErrorReply && !isBusy(Reason.of(e));
-    }
-
     /** Whether this {@linkplain #reason reason} comes from a node that will answer later. */
     public static boolean isBusy(String problem) {
         return problem.startsWith("LOADING") || problem.startsWith(LOADING) || problem.startsWith("BUSY") || problem.equals(PAUSED)
@@ -122,8 +119,7 @@ public record NodeReport(
             case SocketTimeoutException _ -> "no answer within " + access.timeoutMs() / 1000.0 + " s";
             // a proxy also accepts and closes connections to a node that is down
             case SSLHandshakeException failed when !(failed.getCause() instanceof IOException) -> HANDSHAKE_FAILS + Reason.of(failed);
-            case ErrorReply refused when refused.getMessage().startsWith("NOAUTH") ->
-                    NO_PASSWORD;
+            case ErrorReply refused when refused.getMessage().startsWith("NOAUTH") -> NO_PASSWORD;
             default -> Reason.of(e);
         };
     }
@@ -135,8 +131,7 @@ public record NodeReport(
      */
     static NodeReport silent(NodeEntry entry, @Nullable NodeReport there) {
         return there == null || there.reachable()
-                ? new NodeReport(Address.unknown(entry.id()), "its address is not known", false, entry, List.of(), NOTHING,
-                        NOTHING, -1)
+                ? new NodeReport(Address.unknown(entry.id()), "its address is not known", false, entry, List.of(), NOTHING, NOTHING, -1, null)
                 : new NodeReport(there.address, there.problem, there.refused, entry, List.of(), NOTHING, NOTHING, -1, there.told);
     }
 
@@ -261,11 +256,6 @@ public record NodeReport(
             return !runs() ? "down" : answersLater() ? "busy" : "refuses";
         }
         return isServer() ? "ok" : cluster.text("cluster_state");
-    }
-
-    /** The reason that a Granary node reports for a cluster that is down; empty if there is none, and for other servers. */
-    public String downReason() {
-        return cluster.text("cluster_down_reason");
     }
 
     /** Whether the node is a primary, or a replica with a link to its primary. */

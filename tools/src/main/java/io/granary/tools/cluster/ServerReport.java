@@ -5,8 +5,6 @@ import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
-import io.granary.tools.client.Connection;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -56,7 +54,7 @@ public final class ServerReport {
             Address place = Objects.requireNonNull(entry.address());
             NodeReport report = place.equals(top.address()) ? top : place.equals(address) ? first : ask(place, access);
             return new NodeReport(place, report.problem(), report.refused(), entry, known, report.cluster(), report.info(), keys(report, top),
-                    report.told());
+                    ofServer(report.told()));
         }).toList(), access.caller());
     }
 
@@ -67,20 +65,9 @@ public final class ServerReport {
                         .mapToLong(StandaloneReport::keys).findFirst().orElse(node.keys());
     }
 
+    /** The replicas of a standalone port are members of a cluster, but are not asked about it. */
     private static NodeReport ask(Address address, Access access) {
-        InfoText nothing = InfoText.parse("");
-        List<NodeProblem> told = null;
-        try (Connection connection = Connection.open(address, access)) {
-            told = ofServer(NodeReport.askProblems(connection));
-            if (NodeReport.holdsAllCommands(told)) {
-                return new NodeReport(address, NodeReport.PAUSED, false, null, List.of(), nothing, nothing, -1, told);
-            }
-            InfoText info = InfoText.parse(connection.text("INFO"));
-            // the replicas of a standalone port are members of a cluster, but are not asked about it
-            return new NodeReport(address, null, false, null, List.of(), InfoText.parse("cluster_state:ok"), info, Databases.keys(info), told);
-        } catch (IOException | IllegalArgumentException | IllegalStateException e) {
-            return new NodeReport(address, NodeReport.reason(e, access), NodeReport.isRefusal(e), null, List.of(), nothing, nothing, -1, told);
-        }
+        return NodeReport.of(address, access, false);
     }
 
     /** Behind a standalone port, a node names the slots of its cluster. Here the server stands for all slots. */
@@ -98,7 +85,7 @@ public final class ServerReport {
             return entries;
         }
         for (int i = 0; i < REPLICAS_MAX && !info.text("slave" + i).isEmpty(); i++) {
-            InfoText replica = InfoText.parse(info.text("slave" + i).replace('=', ':').replace(',', '\n'));
+            InfoText replica = info.parts("slave" + i);
             if (replica.number("port") > 0) {
                 entries.add(entry(new Address(replica.text("ip"), (int) replica.number("port")), false, address));
             }

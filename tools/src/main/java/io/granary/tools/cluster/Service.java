@@ -110,8 +110,8 @@ public record Service(Level level, String text) {
         if (!availability.readOnly().isEmpty()) {
             failures.add("writes are refused" + extent(availability.readOnly(), standalone));
         }
-        List<NodeReport> closed = survey.answering().stream()
-                .filter(node -> node.problems().stream().anyMatch(problem -> availability.closesPort(node, problem))).toList();
+        List<NodeReport> closed = survey.complaints().filter(each -> each.node().reachable() && availability.closesPort(each))
+                .map(Complaint::node).distinct().toList();
         if (!closed.isEmpty()) {
             failures.add("the standalone port of " + (closed.size() > ALIKE_MAX ? closed.size() + " nodes" : Phrases.addresses(closed))
                     + " serves no new client");

@@ -22,7 +22,7 @@ public record StandaloneReport(int port, boolean served, long keys) {
         servers.add(new StandaloneReport(port(info.text("standalone_port"), info.text("standalone_tls_port")),
                 info.text("standalone_served").equals("1"), info.number("standalone_keys")));
         for (int number = 2; number <= StandaloneDatabases.SERVERS; number++) {
-            InfoText parts = parts(info, number);
+            InfoText parts = info.parts("standalone" + number);
             if (!parts.text("port").isEmpty()) {
                 while (servers.size() < number - 1) {
                     servers.add(new StandaloneReport(0, false, 0));
@@ -38,11 +38,7 @@ public record StandaloneReport(int port, boolean served, long keys) {
     public static long clients(InfoText info) {
         // a missing field is negative
         return Math.max(0, info.number("standalone_clients")) + IntStream.rangeClosed(2, StandaloneDatabases.SERVERS)
-                .mapToLong(number -> Math.max(0, parts(info, number).number("clients"))).sum();
-    }
-
-    private static InfoText parts(InfoText info, int number) {
-        return InfoText.parse(info.text("standalone" + number).replace('=', ':').replace(',', '\n'));
+                .mapToLong(number -> Math.max(0, info.parts("standalone" + number).number("clients"))).sum();
     }
 
     private static int port(String plain, String tls) {

@@ -206,15 +206,21 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return replicasOf(primary).stream().max(Comparator.comparingLong(replica -> replica.info().number("slave_repl_offset")));
     }
 
+    /** The problems of all nodes. */
+    Stream<Complaint> complaints() {
+        return reports.stream().flatMap(node -> node.problems().stream().map(problem -> new Complaint(node, problem)));
+    }
+
     /** The nodes that report this problem in the same words. */
     List<NodeReport> saying(NodeProblem problem) {
-        return reports.stream().filter(report -> report.problems().stream().anyMatch(each -> each.cause().equals(problem.cause()))).toList();
+        return complaints().filter(each -> each.problem().cause().equals(problem.cause())).map(Complaint::node).distinct().toList();
     }
 
     /** What a node says, and which other nodes say the same. */
-    String sentence(NodeReport node, NodeProblem problem) {
-        List<NodeReport> others = saying(problem).stream().filter(other -> !other.equals(node)).toList();
-        return node.address() + " " + withAddresses(problem.cause()) + (others.isEmpty() ? "" : " (the same on " + Phrases.addresses(others) + ")");
+    String sentence(Complaint complaint) {
+        List<NodeReport> others = saying(complaint.problem()).stream().filter(other -> !other.equals(complaint.node())).toList();
+        return complaint.node().address() + " " + withAddresses(complaint.problem().cause())
+                + (others.isEmpty() ? "" : " (the same on " + Phrases.addresses(others) + ")");
     }
 
     /**
@@ -241,12 +247,11 @@ public record Survey(List<NodeReport> reports, Caller caller) {
 
     /** When the cluster was backed up last, in Unix seconds; 0 if no node knows of a backup. */
     public long lastBackup() {
-        return answering().stream().mapToLong(report -> report.info().number("last_backup_time")).max().stream().map(time -> Math.max(0, time))
-                .findFirst().orElse(0);
+        return answering().stream().mapToLong(report -> report.info().number("last_backup_time")).reduce(0, Math::max);
     }
 
     /** A text of a node for people, with addresses in place of node IDs. */
-    public String withAddresses(String text) {
+    private String withAddresses(String text) {
         String named = text;
         for (NodeReport report : reports) {
             named = report.id().isEmpty() ? named : named.replace(report.id(), report.address().toString());

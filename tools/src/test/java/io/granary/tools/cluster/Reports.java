@@ -61,7 +61,7 @@ final class Reports {
         NodeEntry self = known.stream().filter(NodeEntry::myself).findFirst().orElseThrow();
         reports.add(new NodeReport(self.address(), null, false, self, known, InfoText.parse("cluster_state:ok"),
                 InfoText.parse("master_link_status:up\navailability_zone:" + zones.getOrDefault(self.address().host(), "")
-                        + "\nmachine_name:" + machines.getOrDefault(self.address().host(), "")), 0));
+                        + "\nmachine_name:" + machines.getOrDefault(self.address().host(), "")), 0, null));
         return this;
     }
 
@@ -73,7 +73,7 @@ final class Reports {
     /** A node that does not answer. */
     Reports down(int node, String host) {
         reports.add(new NodeReport(new Address(host, 7000 + node), "Connection refused", false, null, List.of(),
-                InfoText.parse(""), InfoText.parse(""), -1));
+                InfoText.parse(""), InfoText.parse(""), -1, null));
         return this;
     }
 }

@@ -3,6 +3,7 @@ package io.granary.tools.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.problem.Effect;
+import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Caller;
@@ -23,7 +24,7 @@ class ServiceTest {
         List<NodeReport> nodes = new ArrayList<>(survey.reports());
         for (int i = 0; i < infos.length; i++) {
             NodeReport node = nodes.get(i);
-            nodes.set(i, new NodeReport(node.address(), null, false, node.self(), node.known(), node.cluster(), InfoText.parse(infos[i]), 0));
+            nodes.set(i, new NodeReport(node.address(), null, false, node.self(), node.known(), node.cluster(), InfoText.parse(infos[i]), 0, null));
         }
         return new Survey(nodes);
     }
@@ -75,7 +76,12 @@ class ServiceTest {
     }
 
     private static NodeProblem noQuorum() {
-        return NodeProblem.guess(ProblemCode.NO_QUORUM, Effect.NO_WRITES, twoShards().reports().getFirst().slots(), "waits for b:7003").with("b:7003");
+        return NodeProblem.guess(Problem.of(ProblemCode.NO_QUORUM, Effect.NO_WRITES, "waits for b:7003")
+                .in(twoShards().reports().getFirst().slots()).with(List.of("b:7003")));
+    }
+
+    private static NodeProblem risk(ProblemCode code, String cause) {
+        return NodeProblem.guess(Problem.of(code, Effect.AT_RISK, cause));
     }
 
     // ---- nodes that tell their problems ----
@@ -97,7 +103,7 @@ class ServiceTest {
 
     @Test
     void nodesThatSayTheSameShareAFinding() {
-        NodeProblem login = NodeProblem.guess(ProblemCode.CERTIFICATE_REFUSED, Effect.AT_RISK, SlotSet.EMPTY, "has a bad certificate");
+        NodeProblem login = risk(ProblemCode.CERTIFICATE_REFUSED, "has a bad certificate");
         assertThat(findings(reporting(reporting(twoShards(), 0, login), 3, login))).singleElement()
                 .returns("a:7001 has a bad certificate (the same on a:7004)", Finding::text).returns(List.of("a:7001", "a:7004"), Finding::nodes);
     }
@@ -106,7 +112,7 @@ class ServiceTest {
     void theFirstOfManyProblemsWithOneCodeStandsForTheOthers() {
         Survey survey = twoShards();
         for (int node = 0; node < 4; node++) {
-            survey = reporting(survey, node, NodeProblem.guess(ProblemCode.NODE_LOGIN, Effect.AT_RISK, SlotSet.EMPTY, "cannot log in to " + node));
+            survey = reporting(survey, node, risk(ProblemCode.NODE_LOGIN, "cannot log in to " + node));
         }
         assertThat(survey.service().besides(findings(survey))).hasSize(3);
         assertThat(survey.service().briefly(findings(survey))).extracting(Finding::withAdvice)
@@ -117,8 +123,8 @@ class ServiceTest {
     void theAdviceForAWrongLoginIsGivenOnce() {
         Survey survey = twoShards();
         for (int node = 0; node < 4; node++) {
-            NodeProblem login = NodeProblem.guess(ProblemCode.NODE_LOGIN, Effect.AT_RISK, SlotSet.EMPTY, "cannot log in to " + node);
-            NodeProblem link = NodeProblem.guess(ProblemCode.REPLICA_LINK, Effect.AT_RISK, SlotSet.EMPTY, "has no link to " + node % 2);
+            NodeProblem login = risk(ProblemCode.NODE_LOGIN, "cannot log in to " + node);
+            NodeProblem link = risk(ProblemCode.REPLICA_LINK, "has no link to " + node % 2);
             survey = node < 2 ? reporting(survey, node, login) : reporting(survey, node, login, link);
         }
         assertThat(survey.service().text()).endsWith("CONFIG SET masterauth PASSWORD");
@@ -133,7 +139,7 @@ class ServiceTest {
 
     @Test
     void aRunningReplicaExplainsWhyItDoesNotConfirm() {
-        NodeProblem full = NodeProblem.guess(ProblemCode.AOF_FAILED, Effect.AT_RISK, SlotSet.EMPTY, "cannot write");
+        NodeProblem full = risk(ProblemCode.AOF_FAILED, "cannot write");
         assertRefusal(reporting(reporting(twoShards(), 0, noQuorum()), 2, full),
                 " for 8,192 slots: a:7001 waits for b:7003. b:7003 cannot write. Make room on its disk; then it continues by itself");
     }
@@ -154,7 +160,7 @@ class ServiceTest {
     void aNodeThatIsBusyIsNotDown() {
         Survey survey = twoPrimaries();
         NodeReport busy = new NodeReport(survey.reports().getLast().address(), "BUSY Redis is busy running a script.", false,
-                survey.reports().getLast().self(), List.of(), InfoText.parse(""), InfoText.parse(""), -1);
+                survey.reports().getLast().self(), List.of(), InfoText.parse(""), InfoText.parse(""), -1, null);
         Survey both = new Survey(List.of(survey.reports().getFirst(), busy));
 
         assertThat(busy.state()).isEqualTo("busy");
@@ -165,8 +171,8 @@ class ServiceTest {
     /** The operator has named a node that holds all commands, so the tool knows no other node. */
     @Test
     void aBusyNodeAloneSaysNothingAboutTheSlots() {
-        NodeProblem pause = NodeProblem.guess(ProblemCode.PAUSED, Effect.AT_RISK, SlotSet.EMPTY, "delays all commands").fact("all-commands", 1);
-        NodeProblem link = NodeProblem.guess(ProblemCode.REPLICA_LINK, Effect.AT_RISK, SlotSet.EMPTY, "has no link");
+        NodeProblem pause = NodeProblem.guess(Problem.of(ProblemCode.PAUSED, Effect.AT_RISK, "delays all commands").fact("all-commands", 1));
+        NodeProblem link = risk(ProblemCode.REPLICA_LINK, "has no link");
         Survey survey = new Survey(List.of(new NodeReport(twoShards().reports().getLast().address(), NodeReport.PAUSED, false, null, List.of(),
                 InfoText.parse(""), InfoText.parse(""), -1, List.of(pause, link))));
 
@@ -326,7 +332,7 @@ class ServiceTest {
     private static Survey refusing(Survey survey, int index, String problem, Caller caller) {
         List<NodeReport> nodes = new ArrayList<>(survey.reports());
         NodeReport node = nodes.get(index);
-        nodes.set(index, new NodeReport(node.address(), problem, true, node.self(), List.of(), InfoText.parse(""), InfoText.parse(""), -1));
+        nodes.set(index, new NodeReport(node.address(), problem, true, node.self(), List.of(), InfoText.parse(""), InfoText.parse(""), -1, null));
         return new Survey(nodes, caller);
     }
 
@@ -356,7 +362,7 @@ class ServiceTest {
         assertThat(one.service().text()).endsWith("or give this one all rights: granary up --rescue --data here");
 
         Survey all = new Survey(one.reports().stream().map(node -> new NodeReport(
-                node.address(), "NOPERM no", true, null, List.of(), InfoText.parse(""), InfoText.parse(""), -1)).toList(), one.caller());
+                node.address(), "NOPERM no", true, null, List.of(), InfoText.parse(""), InfoText.parse(""), -1, null)).toList(), one.caller());
         assertThat(all.service().text()).isEqualTo("a:7001 and 1 other node refuse this tool: NOPERM no. "
                 + "Log in as another user (--user NAME --askpass), or give this one all rights: granary up --rescue --data here");
         assertThat(Checkup.of(all, 0)).extracting(Finding::kind).containsExactly(Kind.NODE_DOWN);
@@ -383,7 +389,7 @@ class ServiceTest {
     void aPrimaryThatWasFilledAgainNeedsNoUndo() {
         Survey survey = twoPrimaries("flushed_keys_kept:9", "flushed_keys_kept:10");
         assertFirstLine(new Survey(survey.reports().stream().map(node -> new NodeReport(node.address(), null, false, node.self(), node.known(),
-                node.cluster(), node.info(), 9)).toList()), "FLUSHALL or FLUSHDB has just deleted 10 keys. If this was a mistake, run granary undo a:7001");
+                node.cluster(), node.info(), 9, null)).toList()), "FLUSHALL or FLUSHDB has just deleted 10 keys. If this was a mistake, run granary undo a:7001");
     }
 
     @Test
