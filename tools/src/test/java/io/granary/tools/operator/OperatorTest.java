@@ -132,6 +132,25 @@ class OperatorTest {
         }
     }
 
+    /** The bus is cut, so the members still know the address. */
+    @Simulated
+    void aNodeOfAnotherClusterAtTheAddressOfAMemberGetsNoCommand() throws IOException {
+        try (Site site = formed(Setting.DEFAULT, 1, 1)) {
+            SimulatedServer primary = site.servers().getFirst();
+            SimulatedServer stranger = site.servers().getLast();
+            String member = Site.call(stranger.port(), "CLUSTER", "MYID").text();
+            site.cut(primary, stranger);
+            site.loseDisk(stranger);
+            Site.call(stranger.port(), "CLUSTER", "ADDSLOTSRANGE", 0, Slot.COUNT - 1);
+
+            assertThat(operator(site).ask("status").out()).startsWith("All slots are served; 1 node is down: start the node " + member)
+                    .doesNotContain(stranger.address());
+            Run.of("call", primary.address(), "CONFIG", "SET", "maxmemory", "5000000", "-a", Site.OLD_PASSWORD);
+            assertThat(Site.call(primary.port(), "INFO", "memory").text()).contains("maxmemory:5000000");
+            assertThat(Site.call(stranger.port(), "INFO", "memory").text()).contains("maxmemory:0");
+        }
+    }
+
     private Site formed(Setting setting, int shards, int replicas) throws IOException {
         Site site = new Site(folders, setting, NODE_TIMEOUT_MS, shards, replicas, List.of());
         site.form();
