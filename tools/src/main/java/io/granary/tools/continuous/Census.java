@@ -20,8 +20,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
-/** Asks all nodes of the cluster at the same time, over connections that stay open. */
+/**
+ * Asks all nodes of the cluster at the same time, over connections that stay open. A node of another cluster may get the address of a
+ * member. So an answer counts only if it names a member: the node itself, or one that it knows.
+ */
 final class Census implements AutoCloseable {
 
     /** A node that does not answer within this time is left out. */
@@ -34,6 +38,8 @@ final class Census implements AutoCloseable {
     private final Set<Address> busy = ConcurrentHashMap.newKeySet();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private Set<Address> nodes;
+    /** The IDs of the members; empty before the first answer. */
+    private Set<String> members = Set.of();
 
     Census(Collection<Address> nodes, Access access) {
         this.nodes = new LinkedHashSet<>(nodes);
@@ -62,13 +68,24 @@ final class Census implements AutoCloseable {
             if (answer == null) {
                 break;
             }
-            if (answer.state() == Future.State.SUCCESS) {
+            if (answer.state() == Future.State.SUCCESS && isOfCluster(answer.resultNow())) {
                 answers.add(answer.resultNow());
                 covered = covered.plus(answer.resultNow().slots());
             }
         }
         learn(answers);
         return answers;
+    }
+
+    /** The first answer tells which cluster is meant. A removed node keeps its ID, and may join another cluster later. */
+    private boolean isOfCluster(NodeAnswer answer) {
+        if (answer.known().size() == 1 && answer.self().slots().isEmpty()) {
+            return false;
+        }
+        if (members.isEmpty()) {
+            members = answer.known().stream().map(NodeEntry::id).collect(Collectors.toSet());
+        }
+        return answer.known().stream().map(NodeEntry::id).anyMatch(members::contains);
     }
 
     private NodeAnswer ask(Address node) throws IOException {
@@ -108,6 +125,7 @@ final class Census implements AutoCloseable {
             }
         }
         nodes = now;
+        members = found;
     }
 
     @Override

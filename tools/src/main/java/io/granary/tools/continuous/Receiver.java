@@ -1,5 +1,7 @@
 package io.granary.tools.continuous;
 
+import io.granary.node.network.Identification;
+import io.granary.node.network.Identification.Outcome;
 import io.granary.node.replication.Handshake.Step;
 import io.granary.node.replication.Handshake.Wish;
 import io.granary.tools.backup.DiskFailure;
@@ -135,7 +137,24 @@ final class Receiver implements AutoCloseable {
         }
     }
 
+    /** Another node may have got the address since the primary has answered. */
+    private void identify(SyncConnection node) throws IOException {
+        Identification identification = new Identification(nodeId);
+        Outcome outcome = new Outcome.Open(identification.request());
+        while (outcome instanceof Outcome.Open(byte[] request)) {
+            node.say(request);
+            outcome = identification.answered(node.line());
+        }
+        if (outcome instanceof Outcome.Stranger(String name)) {
+            throw new IOException("at this address is " + name + ", and not node " + nodeId);
+        }
+        if (outcome instanceof Outcome.Refused(String error)) {
+            throw new IOException(error);
+        }
+    }
+
     private void receive(SyncConnection primary) throws IOException {
+        identify(primary);
         String kept = primary.ask("REPLCONF", "backup", "1");
         if (!kept.startsWith("+OK")) {
             throw new DiskFailure(new IOException("the node does not support continuous backups (" + kept.substring(1) + ")"));

@@ -163,7 +163,7 @@ final class Receivers implements AutoCloseable {
         return next;
     }
 
-    /** Whether the receiver has ended, its primary is a replica now, or another primary continues its log. */
+    /** Whether the receiver has ended, its primary is a replica or no member now, or another primary continues its log. */
     private boolean isOver(Receiver receiver, List<NodeAnswer> answers) throws IOException {
         if (receiver.hasEnded()) {
             IOException failure = receiver.failure();
@@ -181,7 +181,9 @@ final class Receivers implements AutoCloseable {
         boolean silent = answers.stream().noneMatch(answer -> answer.nodeId().equals(receiver.nodeId()));
         boolean succeeded = silent && answers.stream().anyMatch(answer -> answer.primary()
                 && !answer.slots().isEmpty() && answer.successionOf(receiver.historyId()) != null);
-        return demoted || succeeded;
+        boolean removed = !answers.isEmpty()
+                && answers.stream().flatMap(answer -> answer.known().stream()).noneMatch(node -> node.id().equals(receiver.nodeId()));
+        return demoted || succeeded || removed;
     }
 
     /** The recording that this primary can continue and that reaches furthest; null if there is none. */
