@@ -60,6 +60,7 @@ public final class DataCommands {
             VectorNameCommands.TABLE,
             SimilarityCommand.TABLE,
             LoadChunkCommand.TABLE,
+            LoadPartsCommand.TABLE,
             IndexCommands.TABLE,
             InfoCommand.TABLE,
             ConfigCommands.TABLE,

@@ -19,7 +19,8 @@ record Moves(Transfers transfers, SlotMigrations migrations) {
                 peers::view, configuration.flag("rdbcompression"), peers.source(), base.tls(), base.clock(), base.faults()));
         SlotMigrations migrations = new SlotMigrations(new MigrationServices(
                 peers.cluster(), storage.keyspace(), storage.propagation(), copies.persistence().snapshots(),
-                copies.replicas(), node::gate, copies.appendOnlyFile()::makeDurable, base.condition(), storage.pauseBarrier(),
+                copies.replicas(), node::gate, copies.appendOnlyFile()::makeDurable,
+                () -> copies.appendOnlyFile().figures().unwrittenBytes(), base.condition(), storage.pauseBarrier(),
                 peers.changes(), storage.memoryGuard(), peers.nodes(), peers.connector(), node::allocator, base.names(), base.faults(),
                 base.clock(), base.log(), configuration), copies::saveArrivedSlots);
         peers.cluster().onItsWay(migrations::moves);

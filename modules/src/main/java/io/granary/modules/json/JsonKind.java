@@ -111,11 +111,21 @@ public final class JsonKind extends ByteKind {
     }
 
     @Override
+    protected boolean isComplete(ByteTree tree) {
+        return FormCheck.isComplete(new Document().at(tree));
+    }
+
+    @Override
+    public boolean isRepeatedWhole() {
+        return true;
+    }
+
+    @Override
     public void repeat(Effects effects, SlotStore store, long record, MemorySegment bytes, long listpack) {
         ByteTree tree = store.newTrees().bytes();
         tree.open(store, store.head(record));
         // Replicas receive the document, and then its expiry, when its last part has arrived.
-        if (!FormCheck.isComplete(new Document().at(tree))) {
+        if (!isComplete(tree)) {
             return;
         }
         try (NativeBytes text = new NativeBytes()) {

@@ -42,6 +42,11 @@ public final class ChunkedKind extends SketchKind {
         return length > 0;
     }
 
+    @Override
+    public boolean isRepeatedWhole() {
+        return false;
+    }
+
     /** Replicas get the header as soon as it is complete, and then the bytes of each part. */
     @Override
     public void repeat(Effects effects, SlotStore store, long record, MemorySegment bytes, long listpack) {

@@ -116,6 +116,13 @@ public abstract class SketchKind extends ByteKind {
         }
     }
 
+    @Override
+    protected final boolean isComplete(ByteTree tree) {
+        try (NativeBytes buffer = new NativeBytes()) {
+            return header(buffer).read(tree::read, tree.size()).describes(tree.size());
+        }
+    }
+
     /** Follows the request that creates the key on replicas. */
     static void repeatExpiry(Effects effects, SlotStore store, long record) {
         if (store.expiry(record) >= 0) {

@@ -61,12 +61,16 @@ public class WholeKind extends SketchKind {
         effects.request(store, record, 3, loadCommand).argCopy(value.segment(), 0, value.length()).slot(store.slot());
     }
 
-    /** Replicas get the value when its last part has arrived. */
+    @Override
+    public final boolean isRepeatedWhole() {
+        return true;
+    }
+
     @Override
     public final void repeat(Effects effects, SlotStore store, long record, MemorySegment bytes, long listpack) {
         ByteTree tree = treeOf(store, record);
-        try (NativeBytes value = new NativeBytes()) {
-            if (header(value).read(tree::read, tree.size()).describes(tree.size())) {
+        if (isComplete(tree)) {
+            try (NativeBytes value = new NativeBytes()) {
                 tree.read(0, value.resize(tree.size()), 0, tree.size());
                 repeat(effects, store, record, value);
                 repeatExpiry(effects, store, record);

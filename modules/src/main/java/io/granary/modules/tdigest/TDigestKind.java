@@ -10,6 +10,8 @@ import java.util.stream.IntStream;
 /** The type of t-digests, as the rest of the server uses it. */
 final class TDigestKind extends WholeKind {
 
+    private static final int CHECKED_BYTES = 4096 * TDigest.CENTROID_BYTES;
+
     TDigestKind() {
         super(ValueType.T_DIGEST, TDigest::new, "TDIGEST.LOADVALUE");
     }
@@ -25,8 +27,15 @@ final class TDigestKind extends WholeKind {
     @Override
     protected boolean hasValidBlocks(Header.Source value, NativeBytes buffer) {
         TDigest digest = new TDigest(buffer);
-        long length = digest.valueLength();
-        value.read(0, buffer.resize(length), 0, length);
-        return IntStream.range(0, digest.merged() + digest.unmerged()).allMatch(centroid -> digest.weight(centroid) >= 0);
+        long end = digest.valueLength();
+        // each run of centroids takes the place of the first ones in the buffer
+        for (long at = digest.length(); at < end; at += CHECKED_BYTES) {
+            long count = Math.min(CHECKED_BYTES, end - at);
+            value.read(at, buffer.resize(digest.length() + count), digest.length(), count);
+            if (IntStream.range(0, (int) count / TDigest.CENTROID_BYTES).anyMatch(centroid -> digest.weight(centroid) < 0)) {
+                return false;
+            }
+        }
+        return true;
     }
 }

@@ -33,7 +33,7 @@ public final class ImplicitDeletes implements StoreVisitor {
         count.increment();
         if (log.active()) {
             // A snapshot of the slot for a move must contain the key before the move hears of its removal.
-            store.keep(record);
+            store.keepWithoutValue(record);
             effects.deletion(
                     store.database(), lazily.value(), store.memory(), store.keyOffset(record), store.keyLength(record))
                     .slot(store.slot());

@@ -130,7 +130,7 @@ final class FlushSlotCommand {
         effects.request(store.database(), records.size() + 1).arg(lazily ? "UNLINK" : "DEL").slot(store.slot());
         for (long record : records) {
             // A snapshot of the slot for a move must contain the key before the move hears of its removal.
-            store.keep(record);
+            store.keepWithoutValue(record);
             effects.argCopy(store.memory(), store.keyOffset(record), store.keyLength(record));
         }
     }

@@ -226,7 +226,7 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
             effects.request(store.database(), records.size() + 1).arg("UNLINK");
             for (long record : records) {
                 // A snapshot of the slot for a move must contain the key before the move hears of its removal.
-                store.keep(record);
+                store.keepWithoutValue(record);
                 effects.argCopy(store.memory(), store.keyOffset(record), store.keyLength(record));
             }
         }

@@ -11,7 +11,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Handles the input of a client that has turned out to be another node and sends a stream. It comes before the client's session
- * in the pipeline, and applies the input instead of running it as requests. While writes are paused, it reads no further.
+ * in the pipeline, and applies the input instead of running it as requests. While writes are paused or the receiver waits,
+ * it reads no further.
  */
 final class StreamInlet extends ChannelInboundHandlerAdapter {
 
@@ -46,7 +47,7 @@ final class StreamInlet extends ChannelInboundHandlerAdapter {
 
     private void applyWaiting(ChannelHandlerContext context) {
         while (!waiting.isEmpty() || source.hasMore()) {
-            if (!source.changes().begin()) {
+            if (source.waits() || !source.changes().begin()) {
                 hold(context, true);
                 context.executor().schedule(() -> applyWaiting(context), RETRY_MS, TimeUnit.MILLISECONDS);
                 return;

@@ -8,6 +8,11 @@ public interface StreamReceiver {
     /** The changes of this node that wait while writes are paused. Those of the stream are among them. */
     OwnChanges changes();
 
+    /** Whether the stream has to wait until others have taken what it has changed so far. No lock is held. */
+    default boolean waits() {
+        return false;
+    }
+
     /** Whether the bytes of a read may be applied. If not, the connection closes. No lock is held. */
     boolean takes();
 

@@ -261,11 +261,11 @@ final class Export implements Runnable {
         try (NodeConnection open = services.nodes().open(target)) {
             connection = open;
             reach(JobState.READING_ESTABLISH_RESPONSE);
-            patiently(() -> open.order(settings.patienceMs(), begin()));
+            FeatureLevel level = level(patiently(() -> open.order(settings.patienceMs(), begin())));
             SlotExportQueue outflow = new SlotExportQueue(
                     services.allocator().get(), settings::outputBytes, services.condition().processMemory(),
                     new LastUse(services.memory().policy(), settings.decayMinutes(), services.clock().unixMs()),
-                    services.keyspace().newTrees());
+                    level, services.keyspace().newTrees());
             try {
                 stream(open, outflow);
             } finally {
@@ -288,6 +288,11 @@ final class Export implements Runnable {
         words.add("SLOTSRANGE");
         words.addAll(SlotRanges.words(job.slots()));
         return words.toArray(String[]::new);
+    }
+
+    /** What the target and all its replicas understand, according to its answer to BEGIN. */
+    private static FeatureLevel level(String answer) throws IOException {
+        return answer.startsWith(SyncSlots.BEGUN) ? FeatureLevel.of((int) number(answer, SyncSlots.BEGUN)) : FeatureLevel.BASE;
     }
 
     private boolean movesKeysOf(int standaloneServer) {

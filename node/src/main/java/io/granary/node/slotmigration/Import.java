@@ -35,6 +35,8 @@ final class Import implements StreamSource {
     private static final long REPLICAS_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
     /** How long the disk may take before the source pauses its writes. */
     private static final long DISK_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final String REPLICAS_BEHIND = "The replicas of the target are too far behind";
+    private static final String NOT_SAFE = "The data are not safe at the target in time: check its disk and its replicas";
     static final String CONNECTION_LOST = "Connection lost to source";
     private static final String OUT_OF_MEMORY = "Ran out of memory (OOM) during slot import";
     private static final String NO_ROOM = OUT_OF_MEMORY + ": the keys do not fit into maxmemory. Raise it, or move fewer slots";
@@ -54,6 +56,7 @@ final class Import implements StreamSource {
     private final MigrationJob job;
     private final ExpectedKeys expected = new ExpectedKeys();
     private final RecordImporter arriving;
+    private final ImportThrottle throttle;
 
     /** Whether the stream has changed a key. Empty slots need no room. Used on the connection's event loop. */
     private boolean changed;
@@ -88,7 +91,9 @@ final class Import implements StreamSource {
         this.handOvers = handOvers;
         this.job = job;
         arriving = new RecordImporter(services.keyspace(), services.propagation(), job.slots(),
-                () -> current() && !services.condition().halted(), fault -> services.faults().fatal("slots that arrive", fault));
+                () -> current() && !services.condition().halted(), this::fits,
+                fault -> services.faults().fatal("slots that arrive", fault));
+        throttle = new ImportThrottle(services, settings);
         heardNanos = services.clock().nanos();
         askedNanos = heardNanos;
     }
@@ -152,6 +157,11 @@ final class Import implements StreamSource {
     }
 
     @Override
+    public boolean waits() {
+        return phase == Phase.RECEIVING && throttle.waits();
+    }
+
+    @Override
     public boolean takes() {
         heardNanos = services.clock().nanos();
         if (changed && !services.memory().hasRoomFor(0)) {
@@ -199,7 +209,9 @@ final class Import implements StreamSource {
     public long asked(Request request) throws StreamException {
         try {
             if (request.is(2, "RECORDS")) {
-                requireRoom(request.length(request.count() - 1));
+                if (!fits(request.length(request.count() - 1))) {
+                    throw StreamException.superseded();
+                }
                 long nowMs = services.clock().unixMs();
                 return arriving.take(request, new LastUse(services.memory().policy(), settings.decayMinutes(), nowMs));
             }
@@ -230,12 +242,13 @@ final class Import implements StreamSource {
         return 0;
     }
 
-    /** The migration fails before this node would evict its own keys for those that arrive. */
-    private void requireRoom(long bytes) throws StreamException {
-        if (!services.memory().hasRoomFor(bytes)) {
+    /** Whether so many bytes fit. If not, the migration fails, before this node would evict its own keys for those that arrive. */
+    private boolean fits(long bytes) {
+        boolean fits = services.memory().hasRoomFor(bytes);
+        if (!fits) {
             fail(NO_ROOM);
-            throw StreamException.superseded();
         }
+        return fits;
     }
 
     @Override
@@ -274,8 +287,7 @@ final class Import implements StreamSource {
         if (replicated && services.gate().get().makeSafe(offset) && (!onDisk || services.durable().test(offset))) {
             then.run();
         } else if (services.clock().nanos() - sinceNanos > limitNanos) {
-            fail(replicated ? "The data are not safe at the target in time: check its disk and its replicas"
-                    : "The replicas of the target are too far behind");
+            fail(replicated ? NOT_SAFE : REPLICAS_BEHIND);
         } else if (phase != Phase.OVER && open != null) {
             open.eventLoop().schedule(() -> awaitSafe(offset, onDisk, sinceNanos, patienceNanos, then), 1, TimeUnit.MILLISECONDS);
         }
@@ -461,7 +473,7 @@ final class Import implements StreamSource {
             askedNanos = services.clock().nanos();
             workers.run(this::askSource);
         } else if ((phase == Phase.RECEIVING || phase == Phase.PREPARING) && services.clock().nanos() - heardNanos > settings.patienceNanos()) {
-            fail("Timed out after too long with no interaction");
+            fail(throttle.replicasLag() ? REPLICAS_BEHIND : throttle.fileLags() ? NOT_SAFE : "Timed out after too long with no interaction");
         }
     }
 

@@ -18,6 +18,7 @@ import io.granary.node.system.Clock;
 import io.granary.slots.keyspace.Keyspace;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -28,11 +29,12 @@ import java.util.function.Supplier;
  * @param allocator called when a migration begins
  * @param gate knows whether the changes of this node are safe; called when a migration runs
  * @param durable whether the log is on disk up to an offset, or need not be there. If not, it will be soon
+ * @param unwritten the bytes of the log that wait for the append-only file
  * @param nodes opens connections to other nodes
  * @param connector takes over the connections of incoming migrations
  */
 public record MigrationServices(
         ClusterServices cluster, Keyspace keyspace, Propagation propagation, Snapshots snapshots,
-        Replicas replicas, Supplier<ReplyGate> gate, LongPredicate durable, NodeCondition condition, PauseBarrier barrier,
-        OwnChanges changes, MemoryGuard memory, NodeConnector nodes, PrimaryConnector connector, Supplier<ByteBufAllocator> allocator,
-        Supplier<String> ids, Faults faults, Clock clock, NodeLog log, Configuration configuration) {}
+        Replicas replicas, Supplier<ReplyGate> gate, LongPredicate durable, LongSupplier unwritten, NodeCondition condition,
+        PauseBarrier barrier, OwnChanges changes, MemoryGuard memory, NodeConnector nodes, PrimaryConnector connector,
+        Supplier<ByteBufAllocator> allocator, Supplier<String> ids, Faults faults, Clock clock, NodeLog log, Configuration configuration) {}

@@ -9,6 +9,8 @@ import java.util.concurrent.TimeUnit;
 /** The directives that say how slots are moved. */
 final class MigrationSettings {
 
+    private static final long WINDOW_BYTES_MAX = 4 << 20;
+
     private final LongSetting timeoutSeconds;
     private final LongSetting logLength;
     private final LongSetting keyDelay;
@@ -52,6 +54,12 @@ final class MigrationSettings {
     /** How many bytes of changes may wait to be sent; 0 for no limit. */
     long outputBytes() {
         return outputBytes;
+    }
+
+    /** The window of the {@link ImportThrottle}. Two windows are far less than what may wait for a replica. */
+    long windowBytes() {
+        long most = outputBytes;
+        return most == 0 ? WINDOW_BYTES_MAX : Math.min(WINDOW_BYTES_MAX, most / 8);
     }
 
     /** How many jobs are remembered. */

@@ -21,7 +21,8 @@ import java.nio.ByteOrder;
  * last use  a number of the unit ({@link LastUse}), -1 where there is nothing to tell; the beginning tells it
  * </pre>
  *
- * Numbers are little-endian.
+ * A further piece of a string has its position in place of the expiry, and the length of the whole string in place of the last use. So the
+ * target allocates the string once. Version 0.2.0 sends -1 for both, and ignores them. Numbers are little-endian.
  */
 final class PackedRecords {
 
@@ -38,6 +39,8 @@ final class PackedRecords {
     static final int VALUE_LENGTH = 5;
     static final int EXPIRY = 9;
     static final int LAST_USE = 17;
+    static final int PIECE_POSITION = EXPIRY;
+    static final int STRING_LENGTH = LAST_USE;
 
     /**
      * The encodings of sets and sorted sets whose members have expiries. Versions without such sets refuse these numbers. They would

@@ -30,6 +30,7 @@ import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 
 /**
  * Stores the {@link PackedRecords} of a slot migration in their slots, and appends them to the replication log for this node's
@@ -47,6 +48,7 @@ final class RecordImporter implements AutoCloseable {
     private final Propagation propagation;
     private final SlotSet slots;
     private final BooleanSupplier wanted;
+    private final LongPredicate fits;
     private final Consumer<Throwable> broken;
     private final Effects effects = new Effects();
     /** Where the next record of the current request begins. */
@@ -54,14 +56,17 @@ final class RecordImporter implements AutoCloseable {
 
     /**
      * @param wanted whether records may still be stored; called with the slot's lock held
+     * @param fits whether the node has room for so many bytes; called with the slot's lock held
      * @param broken called after a bug of Granary that may have left a slot half changed; the slot's lock is held
      */
     RecordImporter(
-            Keyspace keyspace, Propagation propagation, SlotSet slots, BooleanSupplier wanted, Consumer<Throwable> broken) {
+            Keyspace keyspace, Propagation propagation, SlotSet slots, BooleanSupplier wanted, LongPredicate fits,
+            Consumer<Throwable> broken) {
         this.keyspace = keyspace;
         this.propagation = propagation;
         this.slots = slots;
         this.wanted = wanted;
+        this.fits = fits;
         this.broken = broken;
     }
 
@@ -203,14 +208,37 @@ final class RecordImporter implements AutoCloseable {
             addElements(store, record, hash, bytes, piece, length);
             return;
         }
-        long before = record == SlotStore.NONE ? 0 : store.valueLength(record);
-        if (record == SlotStore.NONE || before + length > Integer.MAX_VALUE) {
+        if (record == SlotStore.NONE) {
             throw StreamException.unreadable("a piece that belongs to no value");
         }
-        long grown = store.resize(record, hash, before + length, Encoding.RAW.code);
-        MemorySegment.copy(bytes, piece, store.memory(), store.valueOffset(grown) + before, length);
+        long told = bytes.get(LONG, at + PackedRecords.PIECE_POSITION);
+        long from = told < 0 ? store.valueLength(record) : told;
+        if (from > store.valueLength(record) || from + length > Integer.MAX_VALUE) {
+            throw StreamException.unreadable("a piece that lies outside of its string");
+        }
+        record = lengthen(store, record, hash, bytes.get(INT, at + PackedRecords.STRING_LENGTH));
+        record = store.resize(record, hash, Math.max(store.valueLength(record), from + length), Encoding.RAW.code);
+        store.keep(record, from, length);
+        MemorySegment.copy(bytes, piece, store.memory(), store.valueOffset(record) + from, length);
+        repeatRange(store, record, from, length);
+    }
+
+    /** Gives a string its final length, here and on the replicas. It would be copied again and again if it grew piece by piece. */
+    private long lengthen(SlotStore store, long record, long hash, int length) throws StreamException {
+        if (length <= store.valueLength(record)) {
+            return record;
+        }
+        if (!fits.test(length - store.valueLength(record))) {
+            throw StreamException.superseded();
+        }
+        long longer = store.lengthen(record, hash, length);
+        repeatRange(store, longer, length - 1L, 1);
+        return longer;
+    }
+
+    private void repeatRange(SlotStore store, long record, long from, int length) {
         if (propagation.active()) {
-            effects.request(store.database(), 3).arg("APPEND").arg(bytes, key, keyLength).arg(bytes, piece, length);
+            effects.request(store, record, 4, "SETRANGE").arg(from).arg(store.memory(), store.valueOffset(record) + from, length);
             propagate(store);
         }
     }

@@ -1,12 +1,17 @@
 package io.granary.node.slotmigration;
 
 import io.granary.modules.DataTypes;
+import io.granary.modules.LoadPartsCommand;
 import io.granary.node.changes.Propagation;
 import io.granary.node.process.ProcessMemory;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
+import io.granary.slots.command.ByteKind;
 import io.granary.slots.command.Effects;
+import io.granary.slots.command.FeatureLevel;
+import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.CollectionLimit;
+import io.granary.slots.keyspace.CutString;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.LargeValueVisitor;
 import io.granary.slots.keyspace.NotedKeys;
@@ -36,18 +41,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Large values</b> are read without the lock, so a writer may change a value before all of its parts are in the queue.
  * Therefore the changes of the slot that is being read are held back, and follow when all records of the slot are in the queue. A
- * target never applies a change to an incomplete value.
+ * target never applies a change to an incomplete value. A large value enters the queue only as fast as the target takes it.
  *
  * <p><b>Limits.</b> The snapshot thread waits while more than {@value #READY_BYTES} bytes can be sent. It does not wait because of
  * changes that are held back, which only it can release. Writers cannot wait. If their changes exceed a limit, the queue is emptied and
- * accepts nothing more, and the migration fails.
+ * accepts nothing more, and the migration fails. The parts of large values do not count as changes: one element may exceed the limit.
  */
 final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower, AutoCloseable {
 
     private static final int READY_BYTES = 1024 * 1024;
 
-    /** A longer value is sent in pieces of this length, in bytes, so that the target does not need twice its memory. */
-    private static final int PIECE_BYTES = 256 * 1024;
+    /** A longer value is sent as a list if the target could only pass it on as a whole ({@link LoadPartsCommand}). */
+    private static final int WHOLE_BYTES_MAX = 1024 * 1024;
 
     private static final int NO_SLOT = -1;
 
@@ -78,6 +83,9 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
     private int shown;
     private int slotsReached;
 
+    /** How many of the waiting bytes belong to large values. They count as the first that are sent. */
+    private long ofLargeValues;
+
     private volatile long waiting;
     private volatile boolean crowded;
     private volatile @Nullable String broken;
@@ -85,16 +93,18 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
     /**
      * @param bytesMax how many bytes of changes may wait; 0 for no limit
      * @param lastUse the eviction figures to send; keys that have expired at its clock are not sent
+     * @param level what the target and its replicas understand
      * @param trees for the snapshot thread
      */
-    SlotExportQueue(ByteBufAllocator allocator, LongSupplier bytesMax, ProcessMemory memory, LastUse lastUse, Trees trees) {
+    SlotExportQueue(
+            ByteBufAllocator allocator, LongSupplier bytesMax, ProcessMemory memory, LastUse lastUse, FeatureLevel level, Trees trees) {
         this.bytesMax = bytesMax;
         this.memory = memory;
         this.lastUse = lastUse;
         this.blocks = new RequestBlocks(allocator);
         this.records = new RecordRequests(blocks, lastUse.unit());
         this.held = new RequestBlocks(allocator);
-        this.largeValues = new LargeValues(trees);
+        this.largeValues = new LargeValues(level.includes(FeatureLevel.RELEASE_6), trees);
     }
 
     // ---- with a slot's lock held
@@ -132,6 +142,11 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
     }
 
     @Override
+    public int wholeStringBytesMax() {
+        return CutString.PIECE_BYTES;
+    }
+
+    @Override
     public synchronized void visit(int database, SlotStore store, NotedKeys notes, long record) {
         long expiryMs = store.expiry(record);
         if (isOver(expiryMs)) {
@@ -150,11 +165,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
                     known.segment(), 0, (int) known.length());
         } else {
             records.add(database, store.slot(), part, expiryMs, use, store.memory(), store.keyOffset(record), store.keyLength(record),
-                    string ? Math.min(length, PIECE_BYTES) : length);
-        }
-        for (int at = PIECE_BYTES; string && at < length; at += PIECE_BYTES) {
-            records.add(database, store.slot(), PackedRecords.CONTINUED, -1, -1, store.memory(), store.keyOffset(record),
-                    store.keyLength(record), store.memory(), store.valueOffset(record) + at, Math.min(length - at, PIECE_BYTES));
+                    length);
         }
         notes(database, notes.isBlessed(record), notes.limitNumber(record), store.memory(), store.keyOffset(record),
                 store.keyLength(record));
@@ -229,9 +240,10 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
      */
     private void requireRoom() {
         long most = bytesMax.getAsLong();
-        if (most > 0 && waiting > most + READY_BYTES) {
+        long changes = waiting - ofLargeValues - READY_BYTES;
+        if (most > 0 && changes > most) {
             breakOff("writers changed more than the client-output-buffer-limit of replicas allows to wait");
-        } else if (waiting > READY_BYTES && memory.refusesChanges(waiting - READY_BYTES)) {
+        } else if (changes > 0 && memory.refusesChanges(changes)) {
             breakOff("no more changes can wait for the target, because " + memory.shortage());
         }
     }
@@ -253,9 +265,11 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         return largeValues;
     }
 
-    /** Sends a large value in parts: first an empty value of its type and encoding, then each leaf as data to append. */
+    /** Sends a large value in parts: first an empty value of its type and encoding, then each leaf as data to append. A string has pieces. */
     private final class LargeValues implements LargeValueVisitor {
 
+        /** Whether the target and its replicas have the feature level of LOADPARTS. Then the target also knows all forms of values. */
+        private final boolean targetIsNew;
         private final PackedParts parts;
         private final NativeBytes empty = new NativeBytes();
         private final WholeValue whole = new WholeValue();
@@ -264,7 +278,11 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         @SuppressWarnings("NullAway.Init")
         private CutNote value;
 
-        LargeValues(Trees trees) {
+        private boolean asList;
+        private boolean asWhole;
+
+        LargeValues(boolean targetIsNew, Trees trees) {
+            this.targetIsNew = targetIsNew;
             parts = new PackedParts(DataTypes.KINDS, trees);
             new ListpackBuilder(empty).end();
         }
@@ -276,14 +294,18 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
             synchronized (SlotExportQueue.this) {
                 shown++;
             }
-            whole.begin(DataTypes.KINDS.of(ValueType.ofKind(next.kind())));
+            ValueKind kind = DataTypes.KINDS.of(ValueType.ofKind(next.kind()));
+            asList = targetIsNew && kind instanceof ByteKind bytes && bytes.isRepeatedWhole() && next.head().elements() > WHOLE_BYTES_MAX;
+            asWhole = !targetIsNew && kind.hasNewForm();
             send(kind(), value.expiryMs(), lastUse.number(value.accessClock()), empty);
         }
 
         @Override
         public void leaf(long leaf, long elements) {
             NativeBytes part = parts.leaf(leaf);
-            if (!whole.take(part)) {
+            if (asWhole) {
+                whole.take(part);
+            } else {
                 send(PackedRecords.CONTINUED, -1, -1, part);
             }
         }
@@ -300,10 +322,35 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
         private void send(byte part, long expiryMs, int use, NativeBytes bytes) {
             synchronized (SlotExportQueue.this) {
                 if (!isOver(value.expiryMs())) {
+                    long before = blocks.bytes();
                     records.add(value.database(), value.slot(), part, expiryMs, use, value.memory(), value.keyOffset(), value.keyLength(),
                             bytes.segment(), 0, (int) bytes.length());
-                    count();
+                    added(before);
                 }
+            }
+        }
+
+        private void added(long bytesBefore) {
+            ofLargeValues += blocks.bytes() - bytesBefore;
+            count();
+        }
+
+        @Override
+        public void piece(CutString string, int position, long offset, int length) {
+            synchronized (SlotExportQueue.this) {
+                if (isOver(string.expiryMs())) {
+                    return;
+                }
+                long before = blocks.bytes();
+                boolean first = position == 0;
+                shown += first ? 1 : 0;
+                records.add(string.database(), string.slot(), first ? PackedRecords.BEGINNING : PackedRecords.CONTINUED,
+                        first ? string.expiryMs() : position, first ? lastUse.number(string.accessClock()) : string.length(),
+                        string.memory(), string.keyOffset(), string.keyLength(), string.memory(), offset, length);
+                if (position + length == string.length()) {
+                    notes(string.database(), string.isBlessed(), 0, string.memory(), string.keyOffset(), string.keyLength());
+                }
+                added(before);
             }
         }
 
@@ -312,6 +359,9 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
          * only.
          */
         private byte kind() {
+            if (asList) {
+                return PackedRecords.part(Encoding.QUICKLIST.kind(ValueType.LIST));
+            }
             ValueType type = ValueType.ofKind(value.kind());
             Encoding encoding = Encoding.ofKind(value.kind());
             if (type == ValueType.SET && encoding.hasExpiries() && !encoding.expires()) {
@@ -322,12 +372,27 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
 
         @Override
         public void ends() {
-            whole.forEachPart(part -> send(PackedRecords.CONTINUED, -1, -1, part));
+            ValueType type = ValueType.ofKind(value.kind());
+            if (asWhole) {
+                whole.forEachPart(DataTypes.KINDS.of(type), part -> send(PackedRecords.CONTINUED, -1, -1, part));
+            }
             synchronized (SlotExportQueue.this) {
                 if (!isOver(value.expiryMs())) {
+                    if (asList) {
+                        loadParts(type);
+                    }
                     notes(value.database(), value.isBlessed(), value.limit(), value.memory(), value.keyOffset(), value.keyLength());
                     count();
                 }
+            }
+        }
+
+        private void loadParts(ValueType type) {
+            seal();
+            try (Effects effects = new Effects()) {
+                effects.request(value.database(), 3).arg(LoadPartsCommand.NAME)
+                        .argCopy(value.memory(), value.keyOffset(), value.keyLength()).arg(type.text());
+                write(effects, blocks);
             }
         }
 
@@ -355,6 +420,7 @@ final class SlotExportQueue implements SnapshotVisitor, Propagation.SlotFollower
             seal();
         }
         ByteBuf next = blocks.next();
+        ofLargeValues = next == null ? 0 : Math.max(0, ofLargeValues - next.readableBytes());
         count();
         return next;
     }

@@ -82,9 +82,9 @@ public final class SlotMigrations implements AutoCloseable {
         });
     }
 
-    /** Whether this node and its replicas have a feature level. */
-    boolean understands(long level) {
-        return level <= services.replicas().level().number();
+    /** The number of the lowest feature level of this node and its replicas. */
+    int level() {
+        return services.replicas().level().number();
     }
 
     public List<Command<NodeCall>> table() {

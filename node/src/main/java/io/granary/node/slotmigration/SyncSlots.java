@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * SUPPORTS                                                      to the target: does it know these requests
  * BEGIN SOURCE id NAME job [LEVEL n] SLOTSRANGE a b ...         to the target: the data follows on this connection, and needs a
- *                                                               feature level
+ *                                                               feature level; the reply is {@link #BEGUN}
  * EXPORT SOURCE id TARGET id NAME job SLOTSRANGE a b ...        to the source: begin this move
  * KEYS slot n, RECORDS slot unit records, SYNC n, END job       in that stream, see {@link Import}
  * COMMIT SOURCE id SOURCEEPOCH s NAME job EPOCH e SLOTSRANGE a b ...
@@ -47,6 +47,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class SyncSlots {
+
+    /** The reply to BEGIN. The lowest feature level of the target and its replicas follows. Version 0.2.0 replies only OK. */
+    static final String BEGUN = "OK LEVEL ";
 
     private static final CommandException CANCELLED = Errors.err("The migration was cancelled");
 
@@ -145,7 +148,7 @@ final class SyncSlots {
         if (source == cluster.view().myself()) {
             throw Errors.err("Source node is target node itself");
         }
-        if (!migrations.understands(words.level())) {
+        if (words.level() > migrations.level()) {
             throw Errors.err("The target or one of its replicas is too old for the keys of the standalone server");
         }
         Beginning beginning = new Beginning(call.session());
@@ -187,7 +190,7 @@ final class SyncSlots {
             }
             client.reply(Suspension.NO_WRITE, reply -> {
                 if (added.receive(session)) {
-                    reply.ok();
+                    reply.status(BEGUN + migrations.level());
                 } else {
                     reply.error("ERR " + added.failure());
                 }

@@ -19,31 +19,19 @@ final class WholeValue implements AutoCloseable {
     private final NativeBytes known = NativeBytes.shared();
     private final NativeBytes part = NativeBytes.shared();
     private final PackedElement element = new PackedElement();
-    /** It is set before any part comes. */
-    @SuppressWarnings("NullAway.Init")
-    private ValueKind kind;
 
-    void begin(ValueKind next) {
-        kind = next;
-        collected.clear();
-    }
-
-    /** Takes a listpack with bytes of the value. Returns false if this value can be sent in its own parts. */
-    boolean take(NativeBytes listpack) {
-        if (!kind.hasNewForm()) {
-            return false;
-        }
+    /** Takes a listpack with the next bytes of the value. */
+    void take(NativeBytes listpack) {
         for (long at = Listpack.first(0); !Listpack.isEnd(listpack.segment(), at); at = Listpack.next(listpack.segment(), at)) {
             element.read(listpack.segment(), at);
             collected.append(element.bytes(), element.offset(), element.length());
         }
-        return true;
     }
 
     /** Passes the parts of the value that was taken to a consumer. */
-    void forEachPart(Consumer<NativeBytes> consumer) {
+    void forEachPart(ValueKind kind, Consumer<NativeBytes> consumer) {
         known.clear();
-        NativeBytes value = kind.hasNewForm() && kind.writeKnownForm(collected.segment(), 0, collected.length(), known) ? known : collected;
+        NativeBytes value = kind.writeKnownForm(collected.segment(), 0, collected.length(), known) ? known : collected;
         for (long at = 0; at < value.length(); at += PART_BYTES) {
             part.clear();
             ListpackBuilder builder = new ListpackBuilder(part);

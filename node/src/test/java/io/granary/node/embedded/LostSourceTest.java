@@ -135,7 +135,7 @@ final class LostSourceTest {
             for (Connection node : List.of(owner, source)) {
                 assertThat(node.ask("CLUSTER", "SETSLOT", slot, "NODE", next).text()).isEqualTo("OK");
             }
-            assertThat(answer).succeedsWithin(SOON).extracting(Frame::text).isEqualTo("OK");
+            assertThat(answer).succeedsWithin(SOON).extracting(Frame::text).asString().startsWith("OK");
         }
         awaitEnd(target, id, "failed");
     }

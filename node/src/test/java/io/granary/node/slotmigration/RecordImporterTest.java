@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RecordImporterTest {
 
     private static final long NOW_MS = 1_800_000_000_000L;
+    private static final int ROOM_BYTES = 1000;
     private static final String KEY = "key";
     private static final int SLOT = Slot.of(KEY.getBytes(StandardCharsets.US_ASCII));
     private static final LastUse HERE = new LastUse(EvictionPolicy.ALLKEYS_LRU, 1, NOW_MS);
@@ -38,7 +39,7 @@ class RecordImporterTest {
             NativeMemory.reserve(1L << 30, MemoryOptions.TEST), new KeyHash(1, 2), 1, true, 64);
     private boolean wanted = true;
     private final RecordImporter arriving = new RecordImporter(keyspace, new Propagation(new UnreadLog()),
-            SlotSet.of(List.of(new SlotRange(SLOT, SLOT))), () -> wanted, _ -> { });
+            SlotSet.of(List.of(new SlotRange(SLOT, SLOT))), () -> wanted, bytes -> bytes <= ROOM_BYTES, _ -> { });
 
     @AfterEach
     void close() {
@@ -73,6 +74,25 @@ class RecordImporterTest {
         assertThat(value()).isEqualTo("onetwo");
         assertThat(store.expiry(record)).isEqualTo(NOW_MS + 5);
         assertThat(AccessClock.idleMs(store.accessClock(record), NOW_MS)).isEqualTo(100_000);
+    }
+
+    @Test
+    void aStringGetsItsAnnouncedLengthAtOnce() throws StreamException {
+        arriving.take(records(SLOT, record(PackedRecords.BEGINNING, KEY, "one", -1, -1),
+                record(PackedRecords.CONTINUED, KEY, "two", 3, 9)), HERE);
+        assertThat(value()).isEqualTo("onetwo\0\0\0");
+        arriving.take(records(SLOT, record(PackedRecords.CONTINUED, KEY, "six", 6, 9)), HERE);
+        assertThat(value()).isEqualTo("onetwosix");
+    }
+
+    @Test
+    void aStringThatDoesNotFitOrAPieceOutsideOfItEndsTheStream() throws StreamException {
+        arriving.take(records(SLOT, record(PackedRecords.BEGINNING, KEY, "one", -1, -1)), HERE);
+        for (String piece : List.of(record(PackedRecords.CONTINUED, KEY, "two", 3, 2 * ROOM_BYTES),
+                record(PackedRecords.CONTINUED, KEY, "two", 4, 9), record(PackedRecords.CONTINUED, KEY, "two", Long.MAX_VALUE, 9))) {
+            assertThatThrownBy(() -> arriving.take(records(SLOT, piece), HERE)).isInstanceOf(StreamException.class);
+        }
+        assertThat(value()).isEqualTo("one");
     }
 
     @ParameterizedTest

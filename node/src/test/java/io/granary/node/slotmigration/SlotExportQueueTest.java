@@ -22,6 +22,7 @@ import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Effects;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.EvictionPolicy;
@@ -33,6 +34,7 @@ import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.ListpackBuilder;
 import io.granary.slots.packed.NativeBytes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -59,8 +61,9 @@ class SlotExportQueueTest {
 
     private final Keyspace source = keyspace();
     private final Keyspace target = keyspace();
-    private final SlotExportQueue outflow =
-            new SlotExportQueue(PooledByteBufAllocator.DEFAULT, () -> 0, ProcessMemory.unlimited(), USE, source.newTrees());
+    private long changeBytesMax;
+    private final SlotExportQueue outflow = new SlotExportQueue(
+            PooledByteBufAllocator.DEFAULT, () -> changeBytesMax, ProcessMemory.unlimited(), USE, FeatureLevel.BASE, source.newTrees());
 
     private static Keyspace keyspace() {
         return new Keyspace(NativeMemory.reserve(1L << 30, MemoryOptions.TEST), new KeyHash(1, 2), 1, true, 64);
@@ -151,7 +154,7 @@ class SlotExportQueueTest {
         }
         walk();
         RecordImporter arriving =
-                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> { });
+                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> true, _ -> { });
         for (Request request : requests()) {
             if (request.is(2, "RECORDS")) {
                 arriving.take(request, USE);
@@ -173,7 +176,7 @@ class SlotExportQueueTest {
         }
         walk();
         RecordImporter arriving =
-                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> { });
+                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> true, _ -> { });
         for (Request request : requests()) {
             if (request.is(2, "RECORDS")) {
                 arriving.take(request, USE);
@@ -214,7 +217,7 @@ class SlotExportQueueTest {
             assertThat(ValueCopy.hasShortNumbers(document(source, "document " + numbers), 0)).isEqualTo(numbers > 1);
         }
         walk();
-        RecordImporter arriving = new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> { });
+        RecordImporter arriving = new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> true, _ -> { });
         int sent = 0;
         for (Request request : requests()) {
             if (request.is(2, "RECORDS")) {
@@ -270,6 +273,47 @@ class SlotExportQueueTest {
         assertThat(requests.getLast().toText(2)).isEqualTo("new");
     }
 
+    private void change(int bytes) {
+        try (Effects change = new Effects()) {
+            outflow.append(change.request(0, 3).arg("SET").arg("key").arg("x".repeat(bytes)).slot(Slot.of(bytes("key"))));
+        }
+    }
+
+    @Test
+    void aLongStringEntersTheQueueOnlyAsFastAsItIsSent() {
+        put("key", "x".repeat(8 << 20));
+        SnapshotWalk walk = source.snapshotSlotBySlot(ALL, outflow);
+        walk.begin(() -> { });
+        while (walk.step(Long.MAX_VALUE)) {
+            assertThat(outflow.waiting()).isLessThan(3 << 19);
+            takeWritten();
+        }
+        takeWritten();
+        assertThat(written.size()).isGreaterThan(8 << 20);
+    }
+
+    @Test
+    void onlyChangesCountForTheLimitAlsoBesideAHugeElement() {
+        changeBytesMax = 1 << 20;
+        MemorySegment key = nativeBytes(bytes("key"));
+        try (NativeBytes list = new NativeBytes()) {
+            ListpackBuilder elements = new ListpackBuilder(list);
+            elements.add(nativeBytes(new byte[8 << 20]), 0, 8 << 20);
+            elements.end();
+            DataTypes.KINDS.insert(source.store(0, Slot.of(bytes("key"))), key, 0, 3, source.hash(key, 0, 3),
+                    list.segment(), 0, list.length(), Encoding.QUICKLIST.kind(ValueType.LIST), -1);
+        }
+        SnapshotWalk walk = source.snapshotSlotBySlot(ALL, outflow);
+        walk.begin(() -> { });
+        walk.step(Long.MAX_VALUE);
+        assertThat(outflow.waiting()).isGreaterThan(8 << 20);
+        change(100);
+        assertThat(outflow.broken()).isNull();
+        change(3 << 20);
+        assertThat(outflow.broken()).contains("writers changed more");
+        walk.abort();
+    }
+
     /** They can only be sent when the walk has read the whole slot. */
     @Test
     void manyChangesOfTheSlotThatIsBeingReadDoNotStopTheWalk() {
@@ -316,7 +360,7 @@ class SlotExportQueueTest {
         }
 
         RecordImporter arriving =
-                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> { });
+                new RecordImporter(target, new Propagation(new UnreadLog()), ALL, () -> true, _ -> true, _ -> { });
         for (Request request : requests()) {
             if (request.is(0, "DEL")) {
                 SlotStore store = target.store(0, slot);

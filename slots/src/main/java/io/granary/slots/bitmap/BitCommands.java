@@ -64,6 +64,7 @@ public final class BitCommands {
         Bits before = record == SlotStore.NONE ? NOTHING : bits(call, record);
         boolean old = before.get(bit);
         boolean changes = bit >>> 3 >= before.length() || old != (value == 1);
+        WrittenBits.keep(call.store(), record, bit);
         WrittenBits.change(call, record, bit, bits -> {
             bits.write(bit, 1, value);
             bits.extend(bit);

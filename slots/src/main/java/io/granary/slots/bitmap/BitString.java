@@ -31,7 +31,7 @@ record BitString(MemorySegment memory, long offset, long length) implements Bits
             throw BitOffset.INVALID;
         }
         if (record != SlotStore.NONE && keys.valueLength(record) >= bytes && keys.encoding(record) == Encoding.RAW.code) {
-            keys.keep(record);
+            keys.keepWithoutValue(record);
             return record;
         }
         if (record != SlotStore.NONE) {

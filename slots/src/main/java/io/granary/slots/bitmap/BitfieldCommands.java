@@ -82,6 +82,11 @@ public final class BitfieldCommands {
 
     private static void write(SlotCall call, long record, int operations, long last, boolean grows) {
         long before = call.changes();
+        for (Bitfield each = new Bitfield(call); call.store().isInSnapshot() && each.next(); ) {
+            if (each.writes()) {
+                WrittenBits.keep(call.store(), record, each.last());
+            }
+        }
         WrittenBits.change(call, record, last, bits -> {
             perform(call, record, operations, bits, grows);
             if (grows) {

@@ -36,6 +36,13 @@ final class WrittenBits {
         }
     }
 
+    /** Precedes {@link #change} for each field of up to 64 bits that will be written, so that a snapshot copies no more of a long string. */
+    static void keep(SlotStore store, long record, long lastBit) {
+        if (record != SlotStore.NONE) {
+            store.keep(record, Math.max(0, (lastBit >>> 3) - Long.BYTES), Long.BYTES + 1);
+        }
+    }
+
     /** Whether a command creates compressed bitmaps. It goes on creating strings as long as a replica knows nothing else. */
     static boolean compresses(SlotCall call) {
         return call.settings().compressesBitmaps() && call.allows(FeatureLevel.RELEASE_3);

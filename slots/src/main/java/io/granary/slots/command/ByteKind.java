@@ -23,6 +23,24 @@ public abstract class ByteKind implements ValueKind {
      */
     protected abstract void checkReceived(ByteTree tree);
 
+    /** Whether a value has all bytes that its beginning announces. */
+    protected abstract boolean isComplete(ByteTree tree);
+
+    /** Whether {@link #repeat} records nothing before the last part, and then one request with the whole value. */
+    public abstract boolean isRepeatedWhole();
+
+    /**
+     * Checks a value to which no more parts will be added.
+     *
+     * @throws CommandException if the value is damaged
+     */
+    public final void requireValid(ByteTree tree) {
+        if (!isComplete(tree)) {
+            throw Errors.err("a value of the type " + type().text() + " is incomplete");
+        }
+        checkReceived(tree);
+    }
+
     /** Creates a tree with these bytes. Returns its head. */
     public static long newTree(ByteTree tree, SlotStore store, MemorySegment bytes, long offset, long length) {
         return TreeGrowth.create(tree, store, () -> tree.append(bytes, offset, length));

@@ -26,4 +26,15 @@ public interface LargeValueVisitor {
     }
 
     void ends();
+
+    /**
+     * Receives the next piece of a {@linkplain SnapshotVisitor#wholeStringBytesMax long string}. No other large value comes between its
+     * first and its last piece.
+     *
+     * @param position of the piece in the string
+     * @param offset of the piece in the memory of the string; valid until the call returns
+     */
+    default void piece(CutString string, int position, long offset, int length) {
+        throw new IllegalStateException("this snapshot takes no string in pieces");
+    }
 }

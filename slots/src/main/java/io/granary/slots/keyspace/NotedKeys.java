@@ -28,7 +28,7 @@ public final class NotedKeys {
         if (isBlessed(record) == on) {
             return false;
         }
-        store.keep(record);
+        store.keepWithoutValue(record);
         blessed().set(store.hash(record), on ? 1 : KeyNotes.NONE);
         return true;
     }

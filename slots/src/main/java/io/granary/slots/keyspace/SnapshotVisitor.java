@@ -23,6 +23,14 @@ public interface SnapshotVisitor {
     }
 
     /**
+     * The length of the longest string that is passed to {@link #visit}, at least {@link CutString#PIECE_BYTES}. The visitor of large
+     * values gets longer ones in pieces.
+     */
+    default int wholeStringBytesMax() {
+        return Integer.MAX_VALUE;
+    }
+
+    /**
      * Called when a slot-by-slot snapshot reaches a slot. The snapshot does not include later changes to this slot. The slot is
      * locked.
      *

@@ -30,7 +30,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  *
  * <p><b>Large values</b> are trees. A writer does not copy the whole tree before it changes a large value. Instead, a note about
  * the value is added to a list ({@link CutNotes}), and the walk reads the tree from there, see {@link TreeWalk}. The walk reads
- * values with a note first, because their writers have to copy cells until the walk has read them.
+ * values with a note first, because their writers have to copy cells until the walk has read them. A long string
+ * stays in its record, and the walk reads it from there in pieces ({@link CutString}).
  *
  * <p>The access clock of a record is an exception. The visitor gets its current value, not the value at the cut, because reads
  * change it without showing the record first.
@@ -69,6 +70,7 @@ public final class SnapshotWalk {
     private final Queue<Flushed> flushed = new ConcurrentLinkedQueue<>();
     private final CutNotes notes;
     private final TreeWalk tree;
+    private final CutStrings strings;
     private SnapshotPart[] parts;
 
     /** For each part, the number that its database had at the cut. SWAPDB may change it before the walk reaches the slot. */
@@ -106,6 +108,7 @@ public final class SnapshotWalk {
         this.visitor = visitor;
         this.notes = new CutNotes(keyspace.memory());
         this.tree = new TreeWalk(keyspace.memory(), notes);
+        this.strings = new CutStrings(keyspace);
     }
 
     /** A table that was flushed from its store before the walk has read it, with what clients had set for its keys. */
@@ -149,6 +152,7 @@ public final class SnapshotWalk {
         if (parts != null && !ended) {
             leave();
             passTrees();
+            strings.clear();
             evenOut();
             keyspace.snapshotEnds(this);
         }
@@ -186,16 +190,34 @@ public final class SnapshotWalk {
     }
 
     void show(SnapshotPart part, SlotStore store, NotedKeys its, long record) {
-        if (!store.isLarge(record)) {
+        boolean longString = isLongString(store, record);
+        if (!longString && !store.isLarge(record)) {
             visitor.visit(numbers[part.number()], store, its, record);
             return;
         }
         try {
-            notes.add(store.head(record), store.memory(), store.keyOffset(record), store.keyLength(record),
-                    numbers[part.number()], store.slot(), store.expiry(record), store.accessClock(record), store.kind(record),
-                    its.isBlessed(record), its.limitNumber(record));
+            if (longString) {
+                strings.add(numbers[part.number()], store, its, record);
+            } else {
+                notes.add(store.head(record), store.memory(), store.keyOffset(record), store.keyLength(record),
+                        numbers[part.number()], store.slot(), store.expiry(record), store.accessClock(record), store.kind(record),
+                        its.isBlessed(record), its.limitNumber(record));
+            }
         } catch (MemoryExhaustedException e) {
             // The writer's command must not fail because of the snapshot.
+            exhausted = e;
+        }
+    }
+
+    private boolean isLongString(SlotStore store, long record) {
+        return store.valueLength(record) > visitor.wholeStringBytesMax() && store.type(record) == ValueType.STRING.code;
+    }
+
+    /** A writer is about to overwrite bytes of a value that was shown. */
+    void keepBytes(long record, long from, long count) {
+        try {
+            strings.keep(record, from, count);
+        } catch (MemoryExhaustedException e) {
             exhausted = e;
         }
     }
@@ -214,16 +236,16 @@ public final class SnapshotWalk {
      * @throws MemoryExhaustedException if there was no memory to keep a large value that writers have changed
      */
     public boolean step(long budget) {
-        if (exhausted != null) {
-            throw exhausted;
-        }
+        requireComplete();
         long left = budget;
         while (!ended && left > 0 && visitor.ready()) {
             Flushed first = flushed.peek();
             records = 0;
             bytes = 0;
             full = false;
-            if (inTree || tree.begin()) {
+            if (!inTree && !strings.isEmpty()) {
+                bytes += strings.showPiece(visitor.largeValues());
+            } else if (inTree || tree.begin()) {
                 readTree();
             } else if (first != null) {
                 underLock(first.store.slot(), () -> walk(first));
@@ -231,8 +253,15 @@ public final class SnapshotWalk {
                 end();
             }
             left -= bytes;
+            requireComplete();
         }
         return !ended;
+    }
+
+    private void requireComplete() {
+        if (exhausted != null) {
+            throw exhausted;
+        }
     }
 
     /**

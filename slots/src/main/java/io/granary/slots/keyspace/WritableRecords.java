@@ -46,11 +46,29 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
     /** Called when a value of another type has replaced that of a key. */
     abstract void typeChanged(long hash);
 
+    /** Whether a snapshot is running. If not, {@link #keep} does nothing. */
+    public final boolean isInSnapshot() {
+        return database.snapshot != null;
+    }
+
     /** Shows a record that is about to change to the running snapshot, if there is one. */
     public final void keep(long record) {
+        keep(record, 0, Long.MAX_VALUE);
+    }
+
+    /** As {@link #keep(long)}, for a change that overwrites no bytes of the value. It may remove the record. */
+    public final void keepWithoutValue(long record) {
+        keep(record, 0, 0);
+    }
+
+    /** As {@link #keep(long)}, for a change that overwrites only these bytes of the value. So a long string is not copied as a whole. */
+    public final void keep(long record, long from, long count) {
         SnapshotPart part = database.snapshot;
-        if (part != null && marks.areWantedBy(part)) {
-            show(part, record);
+        if (part != null) {
+            if (marks.areWantedBy(part)) {
+                show(part, record);
+            }
+            part.walk().keepBytes(record, from, count);
         }
     }
 
@@ -130,7 +148,6 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
     public long overwrite(
             long record, long hash,
             MemorySegment value, long valueOffset, long valueLength, int kind, long expiryMs) {
-        keep(record);
         long header = header(record);
         int type = RecordLayout.type(header);
         long target = record;
@@ -138,13 +155,18 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         if (tree == SlotStore.NONE && RecordLayout.valueLength(memory, record, header) == valueLength
                 && (RecordLayout.hasExpiryRoom(header) == (expiryMs != RecordLayout.NO_EXPIRY) || RecordLayout.isWide(header))) {
             // The most common case by far: the record does not move, and only these words change.
+            keep(record);
             database.kindChanged(slot, RecordLayout.kind(header), kind);
             RecordLayout.kind(memory, record, kind);
             if (RecordLayout.hasExpiryRoom(header)) {
                 setExpiry(record, hash, expiryMs);
             }
         } else {
+            keepWithoutValue(record);
             target = reshape(record, hash, 0, valueLength, kind, expiryMs, false);
+            if (target == record) {
+                keep(record);
+            }
             header = header(target);
         }
         Layouts.copy(value, valueOffset, memory, RecordLayout.valueOffset(memory, target, header), valueLength);
@@ -159,7 +181,7 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
 
     /** Sets the expiry, or removes it if {@code expiryMs} is -1. The record may move. */
     public long setExpiry(long record, long hash, long expiryMs) {
-        keep(record);
+        keepWithoutValue(record);
         long header = header(record);
         if (RecordLayout.hasExpiryRoom(header)) {
             noteExpiry(record, hash, expiry(record) != RecordLayout.NO_EXPIRY, expiryMs != RecordLayout.NO_EXPIRY);
@@ -250,18 +272,28 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
 
     /**
      * Changes the length of a value. The value keeps its beginning, and new bytes are zeros. The record may move. A value that
-     * grows again and again gets spare room, so that n bytes appended one by one are not copied n times.
+     * grows again and again gets spare room, so that n bytes appended one by one are not copied n times. The caller must
+     * {@link #keep(long, long, long) keep} old bytes before it overwrites them.
      */
     public long resize(long record, long hash, long newValueLength, int encoding) {
-        keep(record);
         long header = header(record);
         long oldLength = RecordLayout.valueLength(memory, record, header);
         long kept = Math.min(oldLength, newValueLength);
+        keep(record, 0, kept < oldLength ? oldLength : 0);
         int kind = RecordLayout.kind(RecordLayout.type(header), encoding);
         long moved = reshape(record, hash, kept, newValueLength, kind, expiry(record), newValueLength > oldLength);
         if (newValueLength > kept) {
             memory.asSlice(valueOffset(moved) + kept, newValueLength - kept).fill((byte) 0);
         }
+        return moved;
+    }
+
+    /** Lengthens a string with zeros, which take no time and no memory of the system until they are overwritten. The record may move. */
+    public long lengthen(long record, long hash, long newValueLength) {
+        keepWithoutValue(record);
+        long kept = valueLength(record);
+        long moved = reshape(record, hash, kept, newValueLength, Encoding.RAW.kind(ValueType.STRING), expiry(record), false);
+        heap.memory().decommit(valueOffset(moved) + kept, newValueLength - kept);
         return moved;
     }
 
@@ -304,7 +336,7 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         long bytes = head + keyLength + newValueLength;
         boolean expired = RecordLayout.expiry(memory, record, header) != RecordLayout.NO_EXPIRY;
         long capacity = heap.capacity(record);
-        long target = bytes > capacity ? heap.allocate(growing ? bytes + slack(bytes) : bytes)
+        long target = bytes > capacity ? heap.allocate(growing ? bytes + slack(bytes, capacity) : bytes)
                 : growing || heap.rounded(bytes) * 4 >= capacity * 3 ? record : smallerCell(record, bytes);
         if (target == record) {
             noteExpiry(record, hash, expired, expires);
@@ -337,8 +369,9 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         }
     }
 
-    private static long slack(long bytes) {
-        return bytes < SLACK_LIMIT ? bytes >> 1 : bytes >> 3;
+    /** A long value that doubles in one step gets none: few such steps can follow. */
+    private static long slack(long bytes, long before) {
+        return bytes < SLACK_LIMIT ? bytes >> 1 : bytes > 2 * before ? 0 : bytes >> 3;
     }
 
     /** Updates the mark in the table and the number of keys with an expiry when a record gets or loses its expiry. */
@@ -357,7 +390,7 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
     }
 
     final void removeAt(long place, long record, long hash) {
-        keep(record);
+        keepWithoutValue(record);
         boolean expires = expiry(record) != RecordLayout.NO_EXPIRY;
         if (expires) {
             database.addToExpiring(slot, -1);

@@ -192,7 +192,7 @@ public final class ListValue {
         }
     }
 
-    void remove(long from, long count) {
+    public void remove(long from, long count) {
         if (isLarge()) {
             treeToChange().remove(from, count);
         } else if (count > 0) {

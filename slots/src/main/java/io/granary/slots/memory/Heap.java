@@ -120,6 +120,7 @@ public final class Heap {
         }
         int page = pages.allocate((int) count, PageTable.RUN, zeroed);
         lock.lock();
+        table.used(page, 1);
         use(count << PageTable.PAGE_LOG);
         heldBytes += count << PageTable.PAGE_LOG;
         lock.unlock();
@@ -213,20 +214,43 @@ public final class Heap {
         if (table.kind(head) == PageTable.SLAB) {
             freeCell(offset, head);
         } else {
-            freeRun(offset, head);
+            freeRun(head);
         }
     }
 
-    private void freeRun(long offset, int page) {
+    private void freeRun(int page) {
         long bytes = (long) table.pages(page) << PageTable.PAGE_LOG;
-        if (poison) {
-            segment.asSlice(offset, Math.min(bytes, 1 << 16)).fill(POISON);
-        }
         lock.lock();
         use(-bytes);
         heldBytes -= bytes;
         lock.unlock();
-        pages.free(page);
+        addUsers(page, -1);
+    }
+
+    /**
+     * Keeps the bytes of an allocation until {@link #unpin}, even if it is freed meanwhile. It must have more than {@value
+     * SizeClasses#LARGEST} bytes. Such an allocation never moves.
+     */
+    public void pin(long offset) {
+        addUsers((int) (offset >>> PageTable.PAGE_LOG), 1);
+    }
+
+    public void unpin(long offset) {
+        addUsers((int) (offset >>> PageTable.PAGE_LOG), -1);
+    }
+
+    /** The users of a run are its owner and its pins. The last one frees the pages. */
+    private void addUsers(int page, int added) {
+        lock.lock();
+        int users = table.used(page) + added;
+        table.used(page, users);
+        lock.unlock();
+        if (users == 0) {
+            if (poison) {
+                segment.asSlice((long) page << PageTable.PAGE_LOG, 1 << 16).fill(POISON);
+            }
+            pages.free(page);
+        }
     }
 
     private void freeCell(long offset, int slab) {

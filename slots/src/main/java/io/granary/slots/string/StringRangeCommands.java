@@ -120,6 +120,7 @@ public final class StringRangeCommands {
         int length = call.request().length(valueArg);
         long newLength = Math.max(keys.valueLength(record), offset + length);
         long written = keys.resize(record, call.hash(1), newLength, Encoding.RAW.code);
+        keys.keep(written, offset, length);
         long place = keys.valueOffset(written) + offset;
         MemorySegment.copy(call.request().bytes(), call.request().offset(valueArg), keys.memory(), place, length);
         return written;

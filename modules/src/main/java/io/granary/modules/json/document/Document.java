@@ -358,6 +358,26 @@ public final class Document {
         }
     }
 
+    /** Whether a string is valid UTF-8. The string is not copied, so the check of a large document needs no memory. */
+    boolean isUtf8(long string) {
+        long end = end(string);
+        for (long at = string + textHeader(string); at < end; ) {
+            if (at < from || at >= to) {
+                move(at);
+            }
+            at += Utf8.asciiBytes(memory, base + at, base + Math.min(end, to));
+            if (at < Math.min(end, to)) {
+                long last = Math.min(end, at + Utf8.BYTES_MAX);
+                int character = last <= to ? Utf8.length(memory, base + at, base + last) : Utf8.length(joined(at, last), 0, last - at);
+                if (character == 0) {
+                    return false;
+                }
+                at += character;
+            }
+        }
+        return true;
+    }
+
     /** Copies a string that lies in several leaves. The garbage collector frees the copy. */
     private MemorySegment joined(long first, long end) {
         MemorySegment copy = Arena.ofAuto().allocate(Math.max(1, end - first));

@@ -31,17 +31,12 @@ public final class FormCheck {
         boolean valid = switch (document.type(at)) {
             case NULL, BOOLEAN, INTEGER -> true;
             case NUMBER -> Double.isFinite(document.number(at));
-            case STRING -> isText(at);
+            case STRING -> document.isUtf8(at);
             case ARRAY -> depth < Form.DEPTH_MAX
                     && (document.hasShortNumbers(at) ? document.areShortNumbersValid(at) : elements(at, end, depth + 1));
             case OBJECT -> depth < Form.DEPTH_MAX && members(at, end, depth + 1);
         };
         return valid ? end : -1;
-    }
-
-    private boolean isText(long at) {
-        document.text(at);
-        return Utf8.isValid(document.textMemory(), document.textOffset(), document.textLength());
     }
 
     private boolean elements(long at, long end, int depth) {

@@ -1,6 +1,7 @@
 package io.granary.modules.json.document;
 
 import static io.granary.slots.memory.Layouts.BYTE;
+import static io.granary.slots.memory.Layouts.LONG;
 
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
@@ -9,6 +10,10 @@ import java.nio.charset.StandardCharsets;
 /** Checks and writes single characters in UTF-8. */
 final class Utf8 {
 
+    /** The length of the longest character. */
+    static final int BYTES_MAX = 4;
+
+    private static final long HIGH_BITS = 0x8080_8080_8080_8080L;
     private static final int TWO_BYTES_MIN = 0x80;
     private static final int THREE_BYTES_MIN = 0x800;
     private static final int FOUR_BYTES_MIN = 0x10000;
@@ -36,6 +41,18 @@ final class Utf8 {
         int least = length == 2 ? TWO_BYTES_MIN : length == 3 ? THREE_BYTES_MIN : FOUR_BYTES_MIN;
         boolean surrogate = character >= Character.MIN_SURROGATE && character <= Character.MAX_SURROGATE;
         return character < least || surrogate || character > Character.MAX_CODE_POINT ? 0 : length;
+    }
+
+    /** The number of ASCII characters from a position on. */
+    static long asciiBytes(MemorySegment text, long first, long end) {
+        long at = first;
+        while (at + Long.BYTES <= end && (text.get(LONG, at) & HIGH_BITS) == 0) {
+            at += Long.BYTES;
+        }
+        while (at < end && text.get(BYTE, at) >= 0) {
+            at++;
+        }
+        return at - first;
     }
 
     /** Whether all bytes of a string form valid characters. */
