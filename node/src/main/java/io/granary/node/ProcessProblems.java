@@ -3,15 +3,19 @@ package io.granary.node;
 import io.granary.node.client.ClientRegistry;
 import io.granary.node.condition.BusyScript;
 import io.granary.node.condition.BusyScripts;
-import io.granary.node.condition.ClientDelays;
 import io.granary.node.condition.ClientDelays.PausePurpose;
+import io.granary.node.condition.ClientDelays;
+import io.granary.node.condition.MemoryAdvice;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.config.LongSetting;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
 import io.granary.node.process.ProcessMemory;
+import io.granary.node.system.HumanBytes;
+import io.granary.node.system.Machine;
 import java.util.concurrent.TimeUnit;
 
 /** The problems of the node's process: it is halted, paused or busy, has too little memory, or takes no more clients. */
@@ -23,12 +27,15 @@ final class ProcessProblems implements ProblemSource {
     private final NodeCondition condition;
     private final BusyScripts scripts;
     private final ClientRegistry registry;
+    private final LongSetting maxmemory;
+    private volatile long machineBytes;
 
     ProcessProblems(Foundation base, Clients clients) {
         this.base = base;
         condition = base.condition();
         scripts = clients.busyScripts();
         registry = clients.registry();
+        maxmemory = base.configuration().number("maxmemory");
     }
 
     @Override
@@ -60,7 +67,20 @@ final class ProcessProblems implements ProblemSource {
                     : "had no memory for a client, a replica or a slot move in the last minute, and has ";
             report.add(Problem.of(ProblemCode.MEMORY_SCARCE, usage.isExhausted() ? Effect.AT_RISK : Effect.NONE, cause + usage.text())
                     .fact("limit-bytes", usage.limitBytes()).fact("used-bytes", usage.usedBytes()));
+        } else if (!fits(maxmemory.value())) {
+            report.add(Problem.of(ProblemCode.MEMORY_SCARCE, Effect.NONE, "may be killed during a full sync, because its maxmemory needs "
+                    + HumanBytes.of(MemoryAdvice.neededBytes(maxmemory.value())) + ", and it may use " + HumanBytes.of(machineBytes))
+                    .fact("limit-bytes", machineBytes));
         }
+    }
+
+    /** Asks the system only while the limit seems too high, because the container may have grown. */
+    private boolean fits(long limit) {
+        if (limit > 0 && limit > MemoryAdvice.fittingLimit(machineBytes)) {
+            machineBytes = Machine.memoryBytes();
+            return limit <= MemoryAdvice.fittingLimit(machineBytes);
+        }
+        return true;
     }
 
     private void script(ProblemReport report) {

@@ -33,9 +33,19 @@ public final class MemoryAdvice {
         }
     }
 
+    /** The memory that the machine or container of a node with this {@code maxmemory} needs. */
+    public static long neededBytes(long limit) {
+        return (long) (limit * DATA_FACTOR + JVM_BYTES);
+    }
+
+    /** The highest {@code maxmemory} for a machine or container. */
+    public static long fittingLimit(long machineBytes) {
+        return (long) ((machineBytes - JVM_BYTES) / DATA_FACTOR);
+    }
+
     /** The warning, or null if everything fits. Both arguments are in bytes. */
     static @Nullable String of(long limit, long machine) {
-        long fitting = (long) ((machine - JVM_BYTES) / DATA_FACTOR);
+        long fitting = fittingLimit(machine);
         if (limit != 0 && limit <= fitting) {
             return null;
         }

@@ -60,7 +60,7 @@ public enum ProblemCode {
     REWRITE_FAILED("Make room on its disk, and run BGREWRITEAOF"),
     /** Its facts are {@code maxmemory} and {@code used-bytes}. */
     MEMORY_FULL("Raise maxmemory if the machine has free memory, or move slots to other primaries"),
-    /** The process is near the limit of its container or unit. Its facts are {@code limit-bytes} and {@code used-bytes}. */
+    /** The process may outgrow its container or unit. Its facts are {@code limit-bytes}, and near the limit {@code used-bytes}. */
     MEMORY_SCARCE("Give the node two and a half times its maxmemory and 128 MB more, and room for its largest requests"),
     /** Its fact is {@code group}. */
     GROUP_FULL("Raise the limit of the memory group, or delete some of its keys"),

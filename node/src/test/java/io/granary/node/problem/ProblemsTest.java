@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
+import io.granary.node.system.Machine;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -66,6 +67,14 @@ class ProblemsTest {
         configure("maxmemory-policy", "allkeys-lru");
         awaitNoProblem();
         assertThat(client.ask("SET", "key", "1")).isEqualTo("OK");
+    }
+
+    @Test
+    void aLimitThatDoesNotFitTheMachineIsNamed() {
+        configure("maxmemory", Long.toString(Machine.memoryBytes() / 2));
+        assertThat(awaitProblem(ProblemCode.MEMORY_SCARCE, NONE).cause()).startsWith("may be killed during a full sync, because its maxmemory");
+        configure("maxmemory", "10mb");
+        awaitNoProblem();
     }
 
     @Test

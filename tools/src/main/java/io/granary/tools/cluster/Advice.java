@@ -8,6 +8,7 @@ import static io.granary.node.problem.ProblemCode.NODES_FILE_FAILED;
 import static io.granary.node.problem.ProblemCode.NODE_LOGIN;
 import static io.granary.node.problem.ProblemCode.NODE_UNREACHABLE;
 
+import io.granary.node.condition.MemoryAdvice;
 import io.granary.node.problem.ProblemCode;
 import java.util.Comparator;
 import java.util.List;
@@ -33,9 +34,6 @@ final class Advice {
     /** A smaller step is not worth a command, because the node would soon be full again. */
     private static final double NOTICEABLY_MORE = 1.1;
     private static final long MB = 1024 * 1024;
-    /** The rule of the manual: a node needs {@link #DATA_FACTOR} times its {@code maxmemory}, and this much more. */
-    private static final long JVM_BYTES = 128 * MB;
-    private static final double DATA_FACTOR = 2.5;
     /** The share of a machine that the backlog may take. */
     private static final double BACKLOG_SHARE = 0.25;
     /** Flushed keys that take less memory are not worth a command. */
@@ -204,14 +202,14 @@ final class Advice {
         List<NodeReport> nodes = limited ? survey.answering() : List.of(full);
         long most = nodes.stream().mapToLong(node -> Math.max(node.maxMemory(), node.limitedBytes())).max().orElse(0);
         double wanted = Math.ceil(most * MORE / MB) * MB;
-        double fitting = nodes.stream().mapToLong(Advice::machineBytes).mapToDouble(bytes -> (bytes - JVM_BYTES) / DATA_FACTOR).min().orElse(0);
-        double limit = fitting < most * NOTICEABLY_MORE ? wanted : Math.min(wanted, Math.floor(fitting / MB) * MB);
+        long fitting = nodes.stream().mapToLong(Advice::machineBytes).map(MemoryAdvice::fittingLimit).min().orElse(0);
+        double limit = fitting < most * NOTICEABLY_MORE ? wanted : Math.min(wanted, (double) (fitting - fitting % MB));
         String command = "CONFIG SET maxmemory " + mb(limit);
         return beforeLimit(nodes, limit) + (limited ? survey.command("call", command) : only(full, command));
     }
 
     private static String beforeLimit(List<NodeReport> nodes, double maxMemory) {
-        return largerMachines(nodes, maxMemory * DATA_FACTOR + JVM_BYTES).orElse("If the machine has free memory, run ");
+        return largerMachines(nodes, (double) MemoryAdvice.neededBytes((long) maxMemory)).orElse("If the machine has free memory, run ");
     }
 
     private String largerBuffers(NodeReport primary, long waitingBytes) {

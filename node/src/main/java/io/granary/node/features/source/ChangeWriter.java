@@ -293,6 +293,11 @@ final class ChangeWriter {
                 || outcomes.stream().anyMatch(outcome -> outcome instanceof Outcome.Written || outcome instanceof Outcome.Refused);
     }
 
+    /** Whether some changes wait for another attempt. From any thread. */
+    boolean repeatsChanges() {
+        return !postponed.isEmpty();
+    }
+
     private void postpone(Entry entry, String reason, boolean unclear, BackgroundCommands commands) {
         source.postponed(reason, clock.unixMs());
         if (!postponed.add(ByteBuffer.wrap(entry.key()), entry.slot(), unclear, clock.unixMs())) {

@@ -36,7 +36,8 @@ final class KeySource {
     private final LongAdder written = new LongAdder();
     private final LongAdder rejected = new LongAdder();
     private final LongAdder unwritten = new LongAdder();
-    private @Nullable ChangeWriter writer;
+    private volatile @Nullable ChangeWriter writer;
+    private volatile String postponement = "";
     private volatile boolean paused;
     /** For the thread that changes the data. */
     private long quietUntilMs;
@@ -131,6 +132,7 @@ final class KeySource {
     /** Notes that it does not take a change now, which is repeated. The log tells a reason from time to time. */
     void postponed(String reason, long nowMs) {
         unwritten.increment();
+        postponement = reason;
         if (nowMs >= quietUntilMs) {
             quietUntilMs = nowMs + QUIET_MS;
             log.warning("The source " + definition.name() + " does not take a change, which is repeated: " + reason);
@@ -151,12 +153,16 @@ final class KeySource {
         paused = on;
     }
 
-    /** Reports that it is paused or does not work. Only the requests for its keys suffer. */
+    /** Reports that it is paused, does not work, or does not take some changes. Only the requests for its keys suffer. */
     void report(ProblemReport report) {
         String reason = breaker.reason();
+        ChangeWriter changes = writer;
         if (paused || reason != null) {
             report.ifLasting().add(Problem.of(ProblemCode.SOURCE_FAILED, paused ? Effect.NONE : Effect.AT_RISK, "cannot use the source "
                     + definition.name() + (paused ? ", which is paused" : " (" + reason + ")")).fact("source", definition.name()));
+        } else if (changes != null && changes.repeatsChanges()) {
+            report.ifLasting().add(Problem.of(ProblemCode.SOURCE_FAILED, Effect.NONE, "repeats changes that the source " + definition.name()
+                    + " does not take (" + postponement + ")").fact("source", definition.name()));
         }
     }
 

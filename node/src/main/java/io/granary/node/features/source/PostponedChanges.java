@@ -45,6 +45,10 @@ final class PostponedChanges {
         takenMs = nowMs;
     }
 
+    synchronized boolean isEmpty() {
+        return byKey.isEmpty();
+    }
+
     synchronized boolean contains(ByteBuffer key) {
         return byKey.containsKey(key);
     }

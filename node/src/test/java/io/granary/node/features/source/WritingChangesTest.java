@@ -5,6 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
+import io.granary.node.problem.Effect;
+import io.granary.node.problem.ProblemCode;
+import io.granary.node.problem.Reported;
 import io.granary.resp.Frame;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -188,6 +191,8 @@ final class WritingChangesTest {
             awaitRow("fine", value);
         }
         await().atMost(PATIENCE).until(() -> ask("INFO", "sources").contains("source_late:up=1,paused=0,waiting=0,queued=1,"));
+        assertThat(Reported.await(() -> Reported.in(client.request("PROBLEMS").frame()), ProblemCode.SOURCE_FAILED, Effect.NONE).cause())
+                .isEqualTo("repeats changes that the source late does not take (answered with HTTP status 503)");
     }
 
     @Test
