@@ -59,10 +59,10 @@ final class Advice {
             case REPLICA_LINK -> causedBy(node, survey.find(node.self().primaryId()).stream().toList()).orElse(problem.advice());
             case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).orElse(problem.advice());
             case TOO_FEW_REPLICAS -> moreReplicas(node, problem);
-            case STANDALONE_UNSERVED -> closeSlots();
+            case STANDALONE_UNSERVED -> againstVotes().orElse(closeSlots());
             case NODE_UNREACHABLE -> "Repair the network between " + node.address() + " and "
                     + Phrases.addresses(involved.stream().filter(NodeReport::runs).toList());
-            case SLOTS_UNOWNED -> "Run " + survey.command("fix", "");
+            case SLOTS_UNOWNED -> againstVotes().orElse("Run " + survey.command("fix", ""));
             case NODE_LOGIN -> problem.advice() + ": run " + survey.command("call", "CONFIG SET masterauth PASSWORD");
             case PAUSED -> "Wait for the end of the pause, or run " + only(node, "CLIENT UNPAUSE");
             case MEMORY_FULL -> room(node);
@@ -105,6 +105,11 @@ final class Advice {
     /** Why the running nodes cannot elect or confirm a primary, with the next step. */
     Optional<String> againstVotes() {
         return root(survey.reports(), AGAINST_VOTES);
+    }
+
+    /** Which running primaries do not reach each other, with the next step. */
+    Optional<String> partition() {
+        return root(survey.primaries(), Set.of(NODE_UNREACHABLE));
     }
 
     /** A primary that waits for a node that is down counts as failed, so the others may lack a majority. */

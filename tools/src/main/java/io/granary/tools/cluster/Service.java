@@ -128,11 +128,10 @@ public record Service(Level level, String text) {
         Advice advice = new Advice(survey);
         return switch (first.urgency()) {
             case LOCKED_OUT, DEADLINE -> ". Also, " + first.withAdvice();
-            // Without votes, a primary that is lost for good cannot be replaced.
-            case OWNER_DOWN -> advice.againstVotes().map(reason -> ": " + reason).orElse("; " + advice.start(survey.down()));
-            // A node that is down may own the slots, or have their keys.
-            case NO_OWNER -> survey.down().isEmpty() ? "; " + Phrases.count(first.slots().size(), "slot has", "slots have") + " no owner: run "
-                    + survey.command("fix", "") : "; " + advice.start(survey.down());
+            // Without votes, no slot gets another owner. A node that is down may own the slots, or have their keys.
+            case OWNER_DOWN, NO_OWNER -> advice.againstVotes().map(reason -> ": " + reason).orElseGet(() -> "; " + (survey.down().isEmpty()
+                    ? Phrases.count(first.slots().size(), "slot has", "slots have") + " no owner: run " + survey.command("fix", "")
+                    : advice.start(survey.down())));
             default -> ": " + first.withAdvice();
         };
     }

@@ -191,6 +191,11 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return Service.of(this, Checkup.all(this, 0));
     }
 
+    /** Which running primaries do not reach each other, and what to do; empty if all do. */
+    public Optional<String> partition() {
+        return new Advice(this).partition();
+    }
+
     /** The nodes that answer nothing. */
     public List<NodeReport> down() {
         return reports.stream().filter(report -> !report.runs()).toList();

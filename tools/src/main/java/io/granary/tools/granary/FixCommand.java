@@ -64,6 +64,10 @@ final class FixCommand implements Callable<Integer> {
         Screen screen = options.screen();
         Survey survey = surveyWithoutDoubt();
         List<RepairStep> steps = RepairPlan.of(survey, strayKeys, options.access());
+        if (!steps.isEmpty() && survey.partition().isPresent()) {
+            survey = surveyWithoutPartition();
+            steps = RepairPlan.of(survey, strayKeys, options.access());
+        }
         if (steps.isEmpty()) {
             screen.say("nothing is wrong with the slots");
         }
@@ -106,6 +110,21 @@ final class FixCommand implements Callable<Integer> {
         }
         if (reason.isPresent()) {
             throw new ClusterUnhealthy(reason.get());
+        }
+        return survey;
+    }
+
+    /**
+     * A primary that is cut off may have been replaced. With the higher config epoch of a repair, it would take its slots back, and the writes
+     * of its successor would be lost. A primary that has just returned counts as failed for a moment longer, so this waits.
+     */
+    private Survey surveyWithoutPartition() throws IOException {
+        options.screen().say("... waiting until the primaries reach each other");
+        options.deadline().await(() -> options.cluster(node).members().partition().isEmpty());
+        Survey survey = surveyWithoutDoubt();
+        Optional<String> partition = survey.partition();
+        if (partition.isPresent()) {
+            throw new ClusterUnhealthy(partition.get() + "; nothing was changed");
         }
         return survey;
     }

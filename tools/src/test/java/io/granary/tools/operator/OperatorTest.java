@@ -110,6 +110,35 @@ class OperatorTest {
         }
     }
 
+    /** A higher config epoch would let the replaced primary take its slots back, without the writes of its successor. */
+    @Simulated
+    void fixChangesNothingWhileThePrimariesDoNotReachEachOther() throws IOException {
+        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
+            SimulatedServer former = site.servers().getFirst();
+            new Fault(Kind.PARTITION, 0, true, 0).strike(site);
+            Pause.ms(3L * site.nodeTimeoutMs());
+            Clients clients = new Clients(site);
+            clients.work(true);
+            new Fault(Kind.UNOWNED_SLOTS, 0, true, 0).strike(site);
+
+            Run fix = Run.expecting(3, "fix", former.address(), "--yes", "-a", Site.OLD_PASSWORD, "--timeout", "2");
+            assertThat(Site.call(former.port(), "CLUSTER", "INFO").text()).contains("cluster_my_epoch:1\r");
+            assertThat(fix.err()).contains("Repair the network between", "nothing was changed");
+            repair(site, clients, operator(site));
+            clients.requireWrites(SlotSet.EMPTY);
+        }
+    }
+
+    /** The replica cannot learn of the new owner. */
+    @Simulated
+    void aPartitionIsRepairedBeforeSlotsGetAnOwner() throws IOException {
+        try (Site site = formed(Setting.DEFAULT, 1, 1)) {
+            new Fault(Kind.PARTITION, 0, true, 0).strike(site);
+            new Fault(Kind.UNOWNED_SLOTS, 0, true, 0).strike(site);
+            repair(site, new Clients(site), operator(site));
+        }
+    }
+
     /** The key of the slot can move only when its primary takes writes again. */
     @Simulated
     void aReplicaIsAddedAlthoughASlotIsOpen() throws IOException {
