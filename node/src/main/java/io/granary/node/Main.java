@@ -23,12 +23,9 @@ public final class Main {
         System.exit(new ServerProcess(Main::node, System.out, System.err).run(arguments));
     }
 
-    /** The node of a process. Unlike a node inside another program, it warms up while it is a replica. */
-    static Node node(Configuration configuration, NodeLog log, Shutdown shutdown) throws StartFailure {
+    private static Node node(Configuration configuration, NodeLog log, Shutdown shutdown) throws StartFailure {
         try {
-            Node node = new Node(configuration, log, Surroundings.MACHINE, shutdown);
-            new WarmUp(configuration, log, () -> node.replication().state().connected() && !shutdown.isRequested()).schedule();
-            return node;
+            return new Node(configuration, log, Surroundings.MACHINE, shutdown);
         } catch (IllegalArgumentException e) {
             throw new StartFailure(e.getMessage());
         }

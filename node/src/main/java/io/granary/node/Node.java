@@ -90,13 +90,8 @@ public final class Node implements Server {
 
     /** {@code shutdown} is told when a client, or a fault of our own, ends the node. */
     public Node(Configuration configuration, NodeLog log, Surroundings surroundings, Shutdown shutdown) {
-        this(configuration, log, surroundings, shutdown, Storage.reservedBytes(configuration));
-    }
-
-    /** @param reservedBytes the address space for the data */
-    Node(Configuration configuration, NodeLog log, Surroundings surroundings, Shutdown shutdown, long reservedBytes) {
         base = Foundation.of(configuration, surroundings, log, shutdown, condition, this::halt);
-        storage = Storage.of(base, reservedBytes, this::allocator);
+        storage = Storage.of(base, this::allocator);
         clients = Clients.of(base, storage, this::table);
         peers = new Peers(base, storage, clients, this::loops, this::makeDurable, this::savedUpToNow);
         copies = Copies.of(base, storage, clients, peers, this);

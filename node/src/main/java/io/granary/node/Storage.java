@@ -47,12 +47,12 @@ record Storage(
     private static final int RESERVE_SHARE = 5;
 
     /** @param allocator of the log's blocks, asked for with the first of them */
-    static Storage of(Foundation base, long reservedBytes, Supplier<ByteBufAllocator> allocator) {
+    static Storage of(Foundation base, Supplier<ByteBufAllocator> allocator) {
         Configuration configuration = base.configuration();
         KeyHash hash = new KeyHash(base.random().nextLong(), base.random().nextLong(), base.random().nextLong());
         boolean clustered = configuration.flag("cluster-enabled").value();
         NativeMemory memory = NativeMemory.reserve(
-                reservedBytes, configuration.flag("disable-thp").value() ? MemoryOptions.SMALL_PAGES : MemoryOptions.DEFAULT);
+                reservedBytes(configuration), configuration.flag("disable-thp").value() ? MemoryOptions.SMALL_PAGES : MemoryOptions.DEFAULT);
         int databases = clustered
                 ? DatabaseNumbers.countInCluster(configuration.number("cluster-databases").intValue())
                 : configuration.number("databases").intValue();
@@ -78,7 +78,7 @@ record Storage(
      * that. This holds the data, a second copy of it during a full sync, and the losses by fragmentation. The configured
      * {@code maxmemory} always fits.
      */
-    static long reservedBytes(Configuration configuration) {
+    private static long reservedBytes(Configuration configuration) {
         long limit = configuration.number("maxmemory").value();
         long machine = Machine.memoryBytes();
         long least = (limit / LIMIT_SHARE + 1) * RESERVE_SHARE;

@@ -119,9 +119,6 @@ final class ClusterBus {
 
     /** Opens the listening sockets. Peers have to wait until {@link #letIn}. The operator reads the message of a failure. */
     void bind(List<BindAddress> addresses, int port) throws IOException {
-        if (!network.acceptsLinks()) {
-            return;
-        }
         // all of IPv6 first: that socket takes IPv4 as well, and leaves no room for one that takes IPv4 alone
         List<BindAddress> ordered = new ArrayList<>(addresses);
         ordered.sort(Comparator.comparing(address -> !address.host().equals("::*")));

@@ -51,9 +51,7 @@ final class ReplicationDirectives {
             number("replica-priority", 0, Integer.MAX_VALUE, 100,
                     "The priority of a replica for Sentinel. The lowest number is promoted first, and 0 never.")
                     .alias("slave-priority").effective().ofNode(),
-            number("replica-warmup-delay", 0, Integer.MAX_VALUE, 300,
-                    "Seconds after which a replica that has its data warms up, so that it is fast when it takes over; 0 for never "
-                            + "(Granary).").fixed().effective(),
+            number("replica-warmup-delay", 0, Integer.MAX_VALUE, 300, "A directive of Granary 0.2.").fixed(),
             number("min-replicas-to-write", 0, Integer.MAX_VALUE, 0,
                     "The number of connected replicas that a primary needs to accept writes.").alias("min-slaves-to-write")
                     .effective(),

@@ -17,9 +17,4 @@ public interface PeerNetwork {
      * the first one: it sees the bytes as the network does, encrypted with TLS.
      */
     void opening(Channel connection);
-
-    /** Whether other nodes can open links to this one. If not, its bus has no port. */
-    default boolean acceptsLinks() {
-        return true;
-    }
 }

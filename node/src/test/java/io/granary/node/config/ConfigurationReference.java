@@ -53,7 +53,7 @@ final class ConfigurationReference {
                 effective.forEach(directive -> appendRow(page, directive));
             }
         }
-        page.append("\n## Without effect\n\nThese directives of redis.conf and valkey.conf change nothing in Granary:\n\n");
+        page.append("\n## Without effect\n\nThese directives of redis.conf, valkey.conf and earlier releases change nothing:\n\n");
         page.append(ineffective.stream().map(Directive::name).sorted().map(name -> '`' + name + '`').collect(Collectors.joining(",\n")));
         return page.append('\n').toString();
     }

@@ -93,26 +93,6 @@ class ShutdownTest {
     }
 
     @Test
-    void aReplicaSavesAndEndsAlthoughItsWarmUpHasBegun() throws IOException, InterruptedException {
-        int port = NodePorts.next();
-        try (TestNode primary = TestNode.start("--repl-diskless-sync-delay", "0"); Wire writer = Wire.to(primary)) {
-            assertThat(writer.ask("SET", "a", "1")).isEqualTo("OK");
-            Process process = start(port, "--replicaof", "127.0.0.1", Integer.toString(primary.port()), "--replica-warmup-delay", "1");
-            try (Wire client = Wire.to(port)) {
-                awaitOutput(process, "Warming up");
-                client.request("SHUTDOWN", "SAVE");
-                awaitEnd(process);
-            } finally {
-                process.destroyForcibly();
-            }
-        }
-        try (TestNode restarted = TestNode.start("--dir", folder.toString()); Wire client = Wire.to(restarted)) {
-            assertThat(client.ask("DBSIZE")).isEqualTo("(integer) 1");
-            assertThat(client.ask("GET", "a")).isEqualTo("\"1\"");
-        }
-    }
-
-    @Test
     void aScriptIsEndedThatBecomesBusyOnlyLater() throws IOException, InterruptedException {
         int port = NodePorts.next();
         Process process = start(port, "--io-threads", "3", "--busy-reply-threshold", "1000");

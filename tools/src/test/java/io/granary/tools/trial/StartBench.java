@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -34,7 +33,6 @@ public final class StartBench implements Runnable {
     private static final String AFTER_START = "after a start";
     private static final String WARM = "warm";
     private static final String AFTER_FAILOVER = "after a failover of all shards";
-    private static final String AFTER_WARM_UP = "after a failover to replicas that have warmed up";
 
     @Mixin
     private final Contestants contestants = new Contestants();
@@ -48,10 +46,6 @@ public final class StartBench implements Runnable {
     @Option(names = "--warm-after", defaultValue = "300000",
             description = "the number of requests after which a node counts as warm (default: ${DEFAULT-VALUE})")
     private int warmAfter;
-
-    @Option(names = "--rest", defaultValue = "30",
-            description = "the seconds without requests in which replicas finish their warm-up (default: ${DEFAULT-VALUE})")
-    private int restSeconds;
 
     @Option(names = "--port", defaultValue = "22140", description = "the first of six ports (default: ${DEFAULT-VALUE})")
     private int port;
@@ -76,16 +70,13 @@ public final class StartBench implements Runnable {
                         measure(program, all.computeIfAbsent(program, _ -> new LinkedHashMap<>()));
                     }
                 }
-                if (contestants.include(contestants.granary())) {
-                    measureWarmedUp(contestants.granary(), all.computeIfAbsent(contestants.granary(), _ -> new LinkedHashMap<>()));
-                }
             }
-        } catch (IOException | InterruptedException failure) {
+        } catch (IOException failure) {
             out.println("failed: " + failure.getMessage());
         }
         out.println("| SET by one client | server | requests/s | median, ms | 99th percentile, ms |");
         out.println("|---|---|---:|---:|---:|");
-        for (String moment : List.of(AFTER_START, WARM, AFTER_FAILOVER, AFTER_WARM_UP)) {
+        for (String moment : List.of(AFTER_START, WARM, AFTER_FAILOVER)) {
             all.forEach((program, moments) -> {
                 if (moments.containsKey(moment)) {
                     print(moment, program, moments.get(moment));
@@ -115,21 +106,6 @@ public final class StartBench implements Runnable {
                 note(moments, WARM, client.send(requests));
             }
             note(moments, AFTER_FAILOVER, failOverAndSend(cluster));
-        } finally {
-            FailoverBench.remove(folder);
-        }
-    }
-
-    /** The replicas apply as many writes as in {@link #measure}, but they warm up at once. */
-    private void measureWarmedUp(Program granary, Map<String, List<Latency>> moments) throws IOException, InterruptedException {
-        Path folder = Files.createTempDirectory("granary-start");
-        try (TrialCluster cluster = TrialCluster.start(
-                Collections.nCopies(NODES, granary), port, folder, NODE_TIMEOUT_MS, "--replica-warmup-delay", "1")) {
-            try (SingleClient client = new SingleClient(cluster.nodes().getFirst(), VALUE_BYTES)) {
-                client.send(warmAfter + 2 * requests);
-            }
-            Thread.sleep(Duration.ofSeconds(restSeconds));
-            note(moments, AFTER_WARM_UP, failOverAndSend(cluster));
         } finally {
             FailoverBench.remove(folder);
         }
