@@ -1,7 +1,7 @@
 """What tools/bench/commands sends: the rows of its tables.
 
-Requests are written as in a shell, with a semicolon between two of them. Three words stand for numbers of twelve digits: KEY for one of
-the row's keys, the same in all requests of a step; ANY for another of them at each use; STEP for the number of the step.
+Requests are written as in a shell, with a semicolon between two of them. Four words stand for numbers of twelve digits: KEY for one of
+the row's keys, the same in all requests of a step; ANY for another of them at each use; STEP for the number of the step; DIGITS for any.
 """
 import dataclasses
 import hashlib
@@ -44,7 +44,7 @@ LARGE_SET = "SADD set member:KEY"
 LARGE_SORTED_SET = "ZADD ranking ANY member:KEY"
 PUSH = f"LPUSH list {VALUE}"
 APPEND = f"XADD stream MAXLEN ~ 10000 * text {VALUE} count 1"
-GEOADD = "GEOADD places 13.ANY 52.ANY place:KEY"
+GEOADD = "GEOADD places 13.DIGITS 52.DIGITS place:KEY"
 
 RATE_LIMIT = script("local n = redis.call('INCR', KEYS[1]) if n == 1 then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end return n")
 RECODE = script("local job = cjson.decode(ARGV[1]) job.tries = job.tries + 1 return redis.call('SET', KEYS[1], cjson.encode(job))")
@@ -110,6 +110,7 @@ TABLES = {
         Row("SADD, large set", LARGE_SET, LARGE_SET),
         Row("SISMEMBER, large set", "SISMEMBER set member:KEY", LARGE_SET),
         Row("ZADD, sorted sets of 60", "ZADD ranking:KEY ANY member:ANY", keys=60),
+        Row("ZADD of fractions, sorted sets of 60", "ZADD ranking:KEY 0.DIGITS member:ANY", keys=60),
         Row("ZADD, large sorted set", LARGE_SORTED_SET, LARGE_SORTED_SET),
         Row("ZINCRBY, large sorted set", "ZINCRBY ranking 1 member:KEY", LARGE_SORTED_SET),
         Row("ZRANK, large sorted set", "ZRANK ranking member:KEY", LARGE_SORTED_SET),
