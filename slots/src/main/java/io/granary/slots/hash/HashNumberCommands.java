@@ -45,10 +45,10 @@ public final class HashNumberCommands {
         long expiryMs = HashValue.NO_EXPIRY;
         if (LiveFields.findToSet(call, hash, 2)) {
             PackedElement present = hash.value();
-            if (!IntegerText.is(present.bytes(), present.offset(), present.length())) {
+            if (!present.isInteger()) {
                 throw Errors.err("hash value is not an integer");
             }
-            value = IntegerText.parse(present.bytes(), present.offset(), present.length());
+            value = present.integer();
             expiryMs = hash.expiryMs();
         }
         long sum = value + increment;

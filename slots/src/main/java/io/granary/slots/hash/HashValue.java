@@ -209,9 +209,10 @@ public final class HashValue extends FieldCollection implements ExpiringMembers 
             noteExpiries();
             return added;
         }
-        boolean present = find(field, fieldOffset, fieldLength);
+        found = Listpack.find(memory, Listpack.first(start()), step(), field, fieldOffset, fieldLength);
+        boolean present = found >= 0;
         PackedValue fields = new PackedValue(store, record, hash);
-        if (present && expiryMs == fieldExpiryMs) {
+        if (present && expiryOf(found) == fieldExpiryMs) {
             fields.replace(Listpack.next(memory, found) - start(), newValue, valueOffset, valueLength);
             record = fields.record();
         } else {

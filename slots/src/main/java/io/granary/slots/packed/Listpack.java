@@ -38,6 +38,7 @@ public final class Listpack {
     private static final int UNKNOWN_COUNT = 0xFFFF;
     private static final int COUNT_OFFSET = 4;
 
+    private static final int STRING_6 = 0x80;
     private static final int STRING_32 = 0xF0;
     private static final int INTEGER_16 = 0xF1;
     private static final int INTEGER_24 = 0xF2;
@@ -50,7 +51,19 @@ public final class Listpack {
     private static final int INTEGER_24_LIMIT = 1 << 23;
     private static final int LENGTH_BYTES_MAX = 5;
 
+    /** The size of a whole element by its first byte; 0 if this byte does not tell it. */
+    private static final byte[] SIZES = sizes();
+
     private Listpack() {}
+
+    private static byte[] sizes() {
+        byte[] sizes = new byte[256];
+        for (int first = 0; first < sizes.length; first++) {
+            int data = dataBytes(first);
+            sizes[first] = (byte) (data == 0 ? 0 : data + 1);
+        }
+        return sizes;
+    }
 
     // -- the whole
 
@@ -107,6 +120,20 @@ public final class Listpack {
 
     /** The next element, or the end of the listpack. */
     public static long next(MemorySegment memory, long element) {
+        int first = memory.get(BYTE, element) & 0xFF;
+        // A walk waits for the size of each element in turn. The most common one is computed sooner than it is read from the table.
+        if (isShortString(first)) {
+            return element + first - STRING_6 + 2;
+        }
+        int size = SIZES[first];
+        return size != 0 ? element + size : afterLongString(memory, element);
+    }
+
+    private static boolean isShortString(int first) {
+        return (first & ~STRING_6_MAX) == STRING_6;
+    }
+
+    private static long afterLongString(MemorySegment memory, long element) {
         long bytes = dataBytes(memory, element);
         return element + bytes + lengthBytes(bytes);
     }
@@ -128,25 +155,24 @@ public final class Listpack {
     /** The length of an element's encoding and data. */
     private static long dataBytes(MemorySegment memory, long element) {
         int first = memory.get(BYTE, element) & 0xFF;
-        if (first < 0x80) {
-            return 1;
+        if (first >= 0xE0 && first <= STRING_32) {
+            return first == STRING_32
+                    ? 5 + Integer.toUnsignedLong(memory.get(INT, element + 1)) : 2L + stringLength(memory, element);
         }
-        if (first < 0xC0) {
-            return 1L + (first & STRING_6_MAX);
+        if (first > INTEGER_64) {
+            throw new IllegalStateException("no element of a listpack begins with " + first);
         }
-        if (first < 0xE0) {
-            return 2;
-        }
-        if (first < 0xF0) {
-            return 2L + ((first & 0xF) << 8 | memory.get(BYTE, element + 1) & 0xFF);
-        }
+        return dataBytes(first);
+    }
+
+    /** The length of an element's encoding and data, if its first byte tells it; otherwise 0. */
+    private static int dataBytes(int first) {
         return switch (first) {
-            case STRING_32 -> 5 + Integer.toUnsignedLong(memory.get(INT, element + 1));
             case INTEGER_16 -> 3;
             case INTEGER_24 -> 4;
             case INTEGER_32 -> 5;
             case INTEGER_64 -> 9;
-            default -> throw new IllegalStateException("no element of a listpack begins with " + first);
+            default -> first < 0x80 ? 1 : first < 0xC0 ? 1 + (first & STRING_6_MAX) : first < 0xE0 ? 2 : 0;
         };
     }
 
@@ -225,12 +251,29 @@ public final class Listpack {
      * @param step the number of elements in one entry; the search compares only the first element of each entry
      */
     public static long find(MemorySegment memory, long from, int step, MemorySegment bytes, long offset, int length) {
-        boolean integer = IntegerText.is(bytes, offset, length);
-        long value = integer ? IntegerText.parse(bytes, offset, length) : 0;
+        return IntegerText.is(bytes, offset, length)
+                ? findInteger(memory, from, step, IntegerText.parse(bytes, offset, length))
+                : findString(memory, from, step, bytes, offset, length);
+    }
+
+    private static long findInteger(MemorySegment memory, long from, int step, long value) {
         for (long at = from; !isEnd(memory, at); at = skip(memory, at, step)) {
-            if (isInteger(memory, at)
-                    ? integer && integer(memory, at) == value
-                    : !integer && isEqualString(memory, at, bytes, offset, length)) {
+            if (isInteger(memory, at) && integer(memory, at) == value) {
+                return at;
+            }
+        }
+        return -1;
+    }
+
+    private static long findString(MemorySegment memory, long from, int step, MemorySegment bytes, long offset, int length) {
+        // The names in a collection often have the same length and beginning. So their last four bytes are compared first.
+        int tail = length < Integer.BYTES ? 0 : bytes.get(INT, offset + length - Integer.BYTES);
+        long at = from;
+        for (int first; (first = memory.get(BYTE, at) & 0xFF) != END; at = skip(memory, at, step)) {
+            boolean possible = isShortString(first)
+                    ? first - STRING_6 == length && (length < Integer.BYTES || memory.get(INT, at + 1 + length - Integer.BYTES) == tail)
+                    : !isInteger(memory, at);
+            if (possible && isEqualString(memory, at, bytes, offset, length)) {
                 return at;
             }
         }
@@ -251,6 +294,10 @@ public final class Listpack {
 
     /** The element {@code count} places after another one. The listpack must have this element; the end counts as an element. */
     public static long skip(MemorySegment memory, long element, int count) {
+        if (count == 2) {
+            // An entry of a hash or a sorted set. A loop costs more than its two rounds.
+            return next(memory, next(memory, element));
+        }
         long at = element;
         for (int i = 0; i < count; i++) {
             at = next(memory, at);
@@ -307,7 +354,7 @@ public final class Listpack {
     /** Writes the bytes before the data of a string element. Returns where the data begins. */
     static long beginString(int length, MemorySegment memory, long element) {
         if (length <= STRING_6_MAX) {
-            memory.set(BYTE, element, (byte) (0x80 | length));
+            memory.set(BYTE, element, (byte) (STRING_6 | length));
             return element + 1;
         }
         if (length <= STRING_12_MAX) {

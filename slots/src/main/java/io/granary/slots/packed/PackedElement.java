@@ -79,9 +79,9 @@ public final class PackedElement {
         return isUnwritten;
     }
 
-    /** The integer, if the element {@link #holdsInteger}. */
+    /** The value of an element that {@link #isInteger is an integer}. */
     public long integer() {
-        return integer;
+        return isUnwritten ? integer : IntegerText.parse(bytes, offset, length);
     }
 
     public MemorySegment bytes() {
