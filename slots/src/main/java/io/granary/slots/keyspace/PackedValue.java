@@ -2,6 +2,7 @@ package io.granary.slots.keyspace;
 
 import io.granary.slots.packed.Listpack;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 
 /**
  * Access to the listpack in the record of a key, for commands that read and edit it. An edit may move the record. So a place is
@@ -134,8 +135,26 @@ public final class PackedValue {
         open(from, to - from, 0, -elements);
     }
 
+    /** Moves the elements between two places to a third place, which is not between them. This needs no memory. */
+    public void move(long from, long to, long place) {
+        store.keep(record);
+        long start = start();
+        byte[] moved = new byte[(int) (to - from)];
+        MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, start + from, moved, 0, moved.length);
+        if (place < from) {
+            MemorySegment.copy(memory, start + place, memory, start + place + moved.length, from - place);
+        } else {
+            MemorySegment.copy(memory, start + to, memory, start + from, place - to);
+        }
+        MemorySegment.copy(moved, 0, memory, ValueLayout.JAVA_BYTE, start + (place < from ? place : place - moved.length), moved.length);
+    }
+
     /** Replaces some bytes with {@code added} undefined bytes, and corrects the header. Returns where the undefined bytes begin. */
     private long open(long place, long removed, long added, long elements) {
+        if (removed == added && elements == 0) {
+            store.keep(record);
+            return start() + place;
+        }
         long count = count();
         record = store.splice(record, hash, place, removed, added);
         Listpack.writeHeader(memory, start(), bytes(), count + elements);

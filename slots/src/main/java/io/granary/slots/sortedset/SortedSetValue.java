@@ -153,14 +153,13 @@ public final class SortedSetValue extends ScoredMembers {
         PackedOrder order = order();
         int rank = order.rank(found);
         int newRank = order.countBelow(newScore, member, offset, length);
-        if (newRank == rank || newRank == rank + 1) {
-            replaceScore(members, Listpack.next(memory, found) - start(), newScore, expiryMs());
-        } else {
-            // The new entry is added before the old one is removed, because memory may run out.
-            long old = found - start();
-            long place = order.place(newRank, members.endPlace());
-            long behind = insert(members, place, member, offset, length, newScore, expiryMs());
-            removeAt(members, old < place ? old : old + behind - place, 1);
+        long old = found - start();
+        long bytes = members.bytes();
+        long place = order.place(newRank, members.endPlace());
+        replaceScore(members, Listpack.next(memory, found) - start(), newScore, expiryMs());
+        if (newRank != rank && newRank != rank + 1) {
+            long behind = Listpack.skip(memory, members.start() + old, PackedOrder.STEP) - members.start();
+            members.move(old, behind, newRank < rank ? place : place + members.bytes() - bytes);
         }
         record = members.record();
         growIfTooLarge();
@@ -189,7 +188,7 @@ public final class SortedSetValue extends ScoredMembers {
         return encoding() == Encoding.LISTPACK ? of + 0.0 : of;
     }
 
-    private static long insert(
+    private long insert(
             PackedValue members, long place, MemorySegment member, long offset, int length, double itsScore, long itsExpiryMs) {
         if (itsExpiryMs == NO_EXPIRY && PackedScore.isInteger(itsScore)) {
             return members.insert(place, member, offset, length, (long) itsScore);
@@ -198,7 +197,7 @@ public final class SortedSetValue extends ScoredMembers {
         return members.insert(place, member, offset, length, written.bytes(), 0, written.length());
     }
 
-    private static void replaceScore(PackedValue members, long place, double newScore, long itsExpiryMs) {
+    private void replaceScore(PackedValue members, long place, double newScore, long itsExpiryMs) {
         if (itsExpiryMs == NO_EXPIRY && PackedScore.isInteger(newScore)) {
             members.replace(place, (long) newScore);
         } else {
@@ -207,8 +206,8 @@ public final class SortedSetValue extends ScoredMembers {
         }
     }
 
-    private static PackedScore written(double itsScore, long itsExpiryMs) {
-        return itsExpiryMs == NO_EXPIRY ? new PackedScore().write(itsScore) : new PackedScore().write(itsScore, itsExpiryMs);
+    private PackedScore written(double itsScore, long itsExpiryMs) {
+        return itsExpiryMs == NO_EXPIRY ? trees.packedScore().write(itsScore) : trees.packedScore().write(itsScore, itsExpiryMs);
     }
 
     private void removeAt(PackedValue members, long place, long count) {

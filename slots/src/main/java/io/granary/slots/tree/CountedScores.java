@@ -112,25 +112,32 @@ abstract class CountedScores extends BlockTree {
         write(entry, counted, lowest(entry(node, first)), highestCounted);
     }
 
-    /** Updates the summaries on the path after scores in the current leaf have changed. The path must be owned. */
-    final void scoresChanged() {
-        if (height > 0 && leafElements() == 0) {
+    /**
+     * Updates the summaries on the path after scores in the current leaf have changed. The path must be owned.
+     *
+     * @param moreInLeaf by how much the number of different scores in the leaf has grown
+     */
+    final void scoresChanged(int moreInLeaf) {
+        if (height == 0 || leafElements() == 0) {
             summarizePath();
             return;
         }
-        long more = 0;
-        for (int level = height - 1; level >= 0; level--) {
-            long entry = entry(level);
+        long more = moreInLeaf;
+        double lowest = ScoreEntry.score(memory, leaf + LEAF_HEADER_BYTES);
+        double highest = ScoreEntry.score(memory, leafEnd() - ScoreEntry.BYTES);
+        int level = height - 1;
+        for (; level >= 0 && (lowest != lowest(entry(level)) || highest != highest(entry(level))); level--) {
             long before = share(level);
-            if (level == height - 1) {
-                summarizeLeaf(entry, leaf);
-            } else {
-                long below = entry(level + 1);
-                write(entry, different(entry) + more,
-                        taken[level + 1] == 0 ? lowest(below) : lowest(entry),
-                        taken[level + 1] == children(level + 1) - 1 ? highest(below) : highest(entry));
-            }
+            write(entry(level), different(entry(level)) + more, lowest, highest);
             more = share(level) - before;
+            if (level > 0) {
+                lowest = taken[level] == 0 ? lowest : lowest(entry(level - 1));
+                highest = taken[level] == children(level) - 1 ? highest : highest(entry(level - 1));
+            }
+        }
+        // From here on, the lowest and the highest scores stay. So the neighbours do not matter.
+        for (; level >= 0 && more != 0; level--) {
+            memory.set(INT, entry(level) + DIFFERENT, (int) (different(entry(level)) + more));
         }
     }
 

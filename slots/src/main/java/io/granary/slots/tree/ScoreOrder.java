@@ -1,5 +1,6 @@
 package io.granary.slots.tree;
 
+import static io.granary.slots.memory.Layouts.BYTE;
 import static io.granary.slots.memory.Layouts.LONG;
 
 import io.granary.slots.memory.NativeMemory;
@@ -13,6 +14,12 @@ import java.lang.foreign.MemorySegment;
  * these children. It reads the first member of a child from the child's first leaf.
  */
 abstract class ScoreOrder extends CountedScores {
+
+    private static final long LINE_BYTES = 64;
+
+    /** The sum of bytes that were read only to bring them into the cache. It keeps the compiler from removing these reads. */
+    @SuppressWarnings("UnusedVariable")
+    private int touched;
 
     /** The index of the first entry in the leaf that is not below the last search key. */
     int index;
@@ -67,28 +74,51 @@ abstract class ScoreOrder extends CountedScores {
             take(level, leaf, Math.max(0, keysBelow(leaf, score, higher) - 1));
             leaf = cell(Node.reference(memory, entry(level)));
         }
+        index = scoresBelow(score, higher);
+    }
+
+    /** The number of entries in the leaf with a lower score, or also with the same one if {@code orEqual}. */
+    private int scoresBelow(double score, boolean orEqual) {
         int low = 0;
         int high = leafCount();
         while (low < high) {
             int middle = low + high >>> 1;
             double at = ScoreEntry.score(memory, entryAt(middle));
-            if (at < score || higher && at == score) {
+            if (at < score || orEqual && at == score) {
                 low = middle + 1;
             } else {
                 high = middle;
             }
         }
-        index = low;
+        return low;
     }
 
     /** Finds the first entry that is not below the given score and member. */
     final void seekMember(double score, MemorySegment member, long offset, int length) {
+        descend(score, member, offset, length);
+        index = indexInLeaf(score, member, offset, length);
+    }
+
+    private void descend(double score, MemorySegment member, long offset, int length) {
         height = head.height();
         leaf = cell(head.root());
         for (int level = 0; level < height; level++) {
             take(level, leaf, child(level, leaf, score, member, offset, length));
             leaf = cell(Node.reference(memory, entry(level)));
         }
+        touchLeaf();
+    }
+
+    /** Reads the cache lines of the leaf. Their cache misses overlap, unlike those of a binary search. */
+    private void touchLeaf() {
+        int sum = 0;
+        for (long at = leaf + LINE_BYTES, end = leafEnd(); at < end; at += LINE_BYTES) {
+            sum += memory.get(BYTE, at);
+        }
+        touched = sum;
+    }
+
+    private int indexInLeaf(double score, MemorySegment member, long offset, int length) {
         int low = 0;
         int high = leafCount();
         while (low < high) {
@@ -99,7 +129,7 @@ abstract class ScoreOrder extends CountedScores {
                 high = middle;
             }
         }
-        index = low;
+        return low;
     }
 
     private int child(int level, long node, double score, MemorySegment member, long offset, int length) {
@@ -140,22 +170,54 @@ abstract class ScoreOrder extends CountedScores {
         writeKey(entry, Double.NEGATIVE_INFINITY);
     }
 
-    /** Finds the entry of a member with this score. */
+    /** Finds the entry of a member that has this score. Among equal scores, its reference tells it without a read of other members. */
     final void seekEntry(long cell, double score) {
-        seekMember(score, memory, MemberCell.offset(memory, cell), MemberCell.length(memory, cell));
+        descend(score, memory, MemberCell.offset(memory, cell), MemberCell.length(memory, cell));
+        int count = leafCount();
+        for (index = scoresBelow(score, false); index < count; index++) {
+            if (ScoreEntry.cell(memory, shift, entryAt(index)) == cell) {
+                return;
+            }
+        }
+        throw new IllegalStateException("a member of a sorted set has no entry with its score");
     }
 
     // -- change
 
     /** Adds an entry for the cell of a member. */
     final void insert(long cell, double score) {
-        seekEntry(cell, score);
+        seekMember(score, memory, MemberCell.offset(memory, cell), MemberCell.length(memory, cell));
         if (used(memory, leaf) + ScoreEntry.BYTES > leafBytesMax) {
             split();
         }
         ScoreEntry.write(memory, splice(entryAt(index), 0, ScoreEntry.BYTES), score, reference(cell));
         addElements(1);
-        scoresChanged();
+        scoresChanged(different(index));
+    }
+
+    /** 1 if no other entry of the leaf has the score of this one, else 0. */
+    private int different(int at) {
+        double score = ScoreEntry.score(memory, entryAt(at));
+        return at > 0 && ScoreEntry.score(memory, entryAt(at - 1)) == score
+                || at + 1 < leafCount() && ScoreEntry.score(memory, entryAt(at + 1)) == score ? 0 : 1;
+    }
+
+    /** Gives the entry that was found another score, if it then still belongs in its leaf. Writers must own the leaf. */
+    final boolean moveInLeaf(long cell, double score) {
+        if (height > 0 && (score <= ScoreEntry.score(memory, entryAt(0)) || score >= ScoreEntry.score(memory, entryAt(leafCount() - 1)))) {
+            return false;
+        }
+        int before = different(index);
+        int gap = indexInLeaf(score, memory, MemberCell.offset(memory, cell), MemberCell.length(memory, cell));
+        if (gap > index + 1) {
+            MemorySegment.copy(memory, entryAt(index + 1), memory, entryAt(index), entryAt(gap) - entryAt(index + 1));
+        } else if (gap < index) {
+            MemorySegment.copy(memory, entryAt(gap), memory, entryAt(gap + 1), entryAt(index) - entryAt(gap));
+        }
+        index = gap > index ? gap - 1 : gap;
+        ScoreEntry.write(memory, entryAt(index), score, reference(cell));
+        scoresChanged(different(index) - before);
+        return true;
     }
 
     /** Splits the leaf. If members are always added at the same end of the set, its leaves stay full. */
@@ -176,9 +238,10 @@ abstract class ScoreOrder extends CountedScores {
     /** Removes the entry of a member with this score. This cannot fail if no snapshot owns its leaf. */
     final void removeEntry(long cell, double score) {
         seekEntry(cell, score);
+        int before = different(index);
         splice(entryAt(index), ScoreEntry.BYTES, 0);
         addElements(-1);
-        scoresChanged();
+        scoresChanged(-before);
         settle();
     }
 }

@@ -222,23 +222,13 @@ public final class ScoreTree extends ScoreOrder {
 
     private void change(long cell, double before, double after) {
         seekEntry(cell, before);
-        if (staysInPlace(after)) {
-            ScoreEntry.write(memory, splice(entryAt(index), 0, 0), after, reference(cell));
-            scoresChanged();
-        } else {
-            // A snapshot may own the leaf. Copy it now, so that the removal below cannot fail.
-            splice(entryAt(index), 0, 0);
+        // A snapshot may own the leaf. Copy it now, so that the removal below cannot fail.
+        splice(entryAt(index), 0, 0);
+        if (!moveInLeaf(cell, after)) {
             insert(cell, after);
             removeEntry(cell, before);
         }
         MemberCell.score(memory, cell, after);
-    }
-
-    /** Whether the entry would still lie between its neighbours if it had this score. Both neighbours must be in the same leaf. */
-    private boolean staysInPlace(double score) {
-        return index > 0 && index < leafCount() - 1
-                && ScoreEntry.score(memory, entryAt(index - 1)) < score
-                && ScoreEntry.score(memory, entryAt(index + 1)) > score;
     }
 
     /** Removes a member; returns false if there was none. */

@@ -1,6 +1,7 @@
 package io.granary.slots.tree;
 
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.packed.PackedScore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,7 @@ public final class Trees {
     private @Nullable ByteTree bytes;
     private @Nullable IndexTree indexed;
     private @Nullable ElementTree elements;
+    private @Nullable PackedScore packedScore;
 
     public Trees(NativeMemory memory, FieldHash hash) {
         this.memory = memory;
@@ -101,6 +103,14 @@ public final class Trees {
             sortedSet = new ScoreTree(memory, hash);
         }
         return sortedSet;
+    }
+
+    /** The memory in which a small sorted set prepares a score. To allocate it costs more than the rest of a ZADD. */
+    public PackedScore packedScore() {
+        if (packedScore == null) {
+            packedScore = new PackedScore();
+        }
+        return packedScore;
     }
 
     public IdTree stream() {

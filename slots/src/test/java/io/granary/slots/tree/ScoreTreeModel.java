@@ -55,7 +55,7 @@ final class ScoreTreeModel extends TreeModel {
         int dice = random.nextInt(100);
         String name = name(names);
         if (dice < (growing ? 60 : 20)) {
-            put(name, random.nextInt(scores) - 5);
+            put(name, scoreFor(name));
         } else if (dice < 80) {
             assertThat(tree.remove(bytes(name), 0, name.length())).isEqualTo(byName.containsKey(name));
             forget(name);
@@ -73,6 +73,13 @@ final class ScoreTreeModel extends TreeModel {
             count(name);
         }
         assertThat(tree.size()).isEqualTo(byName.size());
+    }
+
+    /** Half of the changes are small, so that the member often stays in its leaf. */
+    private double scoreFor(String name) {
+        Member present = byName.get(name);
+        return present == null || random.nextBoolean()
+                ? random.nextInt(scores) - 5 : Math.clamp(present.score + random.nextInt(-9, 10), -5, scores - 6);
     }
 
     private void put(String name, double score) {

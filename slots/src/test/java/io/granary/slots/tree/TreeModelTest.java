@@ -61,6 +61,8 @@ class TreeModelTest {
                 new Structure("hash with collisions",
                         (slot, random) -> new FieldTreeModel(slot, random, TreeKind.HASH, WEAK_HASH, 2_000)),
                 new Structure("sorted set", (slot, random) -> new ScoreTreeModel(slot, random, HASH, 8_000, 1_000)),
+                new Structure("sorted set with many scores",
+                        (slot, random) -> new ScoreTreeModel(slot, random, HASH, 8_000, 8_000)),
                 new Structure("sorted set with few scores",
                         (slot, random) -> new ScoreTreeModel(slot, random, HASH, 8_000, 3)),
                 new Structure("sorted set with one score",
