@@ -4,6 +4,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.RecordPrefetch;
 import io.granary.slots.keyspace.Shadow;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
@@ -34,6 +35,9 @@ public class SlotCall extends KeyLookup {
     /** The expiry of a key without one. */
     public static final long NO_EXPIRY = -1;
 
+    /** The most keys that are {@link #readAhead read ahead} at once. */
+    public static final int KEYS_AHEAD = 32;
+
     private static final int SCRATCH_BYTES = 64;
 
     /** The number of {@link #buffer buffers}. */
@@ -41,6 +45,7 @@ public class SlotCall extends KeyLookup {
 
     private @Nullable Shadow workbench;
     private @Nullable Trees trees;
+    private @Nullable RecordPrefetch prefetch;
     private MemorySegment scratch = Arena.ofAuto().allocate(SCRATCH_BYTES);
     private final @Nullable NativeBytes[] buffers = new NativeBytes[BUFFERS];
 
@@ -70,6 +75,17 @@ public class SlotCall extends KeyLookup {
     public final void begin(Request request, int database, int slot, long nowMs, int hashedArgument, long hash) {
         begin(request, database, slot, nowMs);
         takeHash(hashedArgument, hash);
+    }
+
+    /** Loads the records of the next {@value #KEYS_AHEAD} arguments into the processor's cache. These arguments must be keys. */
+    public final void readAhead(int firstKeyArg) {
+        if (prefetch == null) {
+            prefetch = new RecordPrefetch(keyspace(), KEYS_AHEAD);
+        }
+        for (int i = firstKeyArg; i < Math.min(argc(), firstKeyArg + KEYS_AHEAD); i++) {
+            prefetch.add(store(), hash(i));
+        }
+        prefetch.run();
     }
 
     // ---- values ----

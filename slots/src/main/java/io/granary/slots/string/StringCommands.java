@@ -303,6 +303,10 @@ public final class StringCommands {
     private static void mget(SlotCall call) {
         call.reply().array(call.argc() - 1);
         for (int i = 1; i < call.argc(); i++) {
+            // the first key was read ahead together with those of the other requests
+            if (i % SlotCall.KEYS_AHEAD == 2) {
+                call.readAhead(i);
+            }
             long record = call.lookupRead(i);
             if (record == SlotStore.NONE || !call.isString(record)) {
                 call.reply().nullBulk();
