@@ -12,8 +12,6 @@ import io.granary.slots.stream.DeletionOptions.References;
 import io.granary.slots.tree.IdTree;
 import io.granary.slots.tree.KeyedTree;
 import io.granary.slots.tree.Trees;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,10 +124,10 @@ public final class StreamValue {
 
     void maxDeletedId(StreamId id) {
         if (!id.equals(maxDeletedId())) {
-            MemorySegment bytes = Arena.ofAuto().allocate(ID_BYTES);
-            bytes.set(LONG, 0, id.ms());
-            bytes.set(LONG, Long.BYTES, id.sequence());
-            groups().put(MAX_DELETED, 0, 0, 0, bytes, 0, ID_BYTES);
+            KeyedTree facts = groups();
+            long at = facts.makeRoom(MAX_DELETED, 0, 0, 0, ID_BYTES);
+            facts.memory().set(LONG, at, id.ms());
+            facts.memory().set(LONG, at + Long.BYTES, id.sequence());
         }
     }
 

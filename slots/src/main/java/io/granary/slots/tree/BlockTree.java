@@ -85,7 +85,8 @@ public abstract class BlockTree extends TreeNodes {
         return made;
     }
 
-    private boolean fitsSameCell(int used, int newUsed) {
+    /** Whether the leaf stays in its cell when the number of its bytes changes. */
+    boolean fitsSameCell(int used, int newUsed) {
         return heap.rounded((long) used + slackBytes) == heap.rounded((long) newUsed + slackBytes);
     }
 

@@ -58,26 +58,31 @@ public final class KeyedTree extends BlockTree {
         }
         descend(first, second, ms, sequence);
         long end = leafEnd();
-        before = 0;
-        at = leaf + LEAF_HEADER_BYTES;
+        MemorySegment m = memory;
+        long previous = 0;
+        long entry = leaf + LEAF_HEADER_BYTES;
         int order = -1;
-        while (at < end && (order = compareEntry(first, second, ms, sequence)) < 0) {
-            before = at;
-            at += KeyedEntry.size(memory, at);
+        while (entry < end) {
+            int sizes = KeyedEntry.sizes(m, entry);
+            order = Integer.compareUnsigned(KeyedEntry.first(m, entry, sizes), first);
+            if (order == 0) {
+                order = Integer.compareUnsigned(KeyedEntry.second(m, entry, sizes), second);
+            }
+            if (order == 0) {
+                order = Long.compareUnsigned(KeyedEntry.ms(m, entry, sizes), ms);
+            }
+            if (order == 0) {
+                order = Long.compareUnsigned(KeyedEntry.sequence(m, entry, sizes), sequence);
+            }
+            if (order >= 0) {
+                break;
+            }
+            previous = entry;
+            entry += KeyedEntry.bytesAt(sizes) + KeyedEntry.length(m, entry, sizes);
         }
-        return at < end && order == 0;
-    }
-
-    private int compareEntry(int first, int second, long ms, long sequence) {
-        int sizes = KeyedEntry.sizes(memory, at);
-        int order = Integer.compareUnsigned(KeyedEntry.first(memory, at, sizes), first);
-        if (order == 0) {
-            order = Integer.compareUnsigned(KeyedEntry.second(memory, at, sizes), second);
-        }
-        if (order == 0) {
-            order = Long.compareUnsigned(KeyedEntry.ms(memory, at, sizes), ms);
-        }
-        return order != 0 ? order : Long.compareUnsigned(KeyedEntry.sequence(memory, at, sizes), sequence);
+        before = previous;
+        at = entry;
+        return order == 0;
     }
 
     /** Finds the first entry with this key or a greater one; returns false if there is none. */
@@ -241,6 +246,13 @@ public final class KeyedTree extends BlockTree {
             addElements(1);
         }
         return at + KeyedEntry.bytesAt(sizes);
+    }
+
+    /** Pending entries come and go all the time. So a leaf of the usual size keeps its cell when it shrinks. */
+    @Override
+    boolean fitsSameCell(int used, int newUsed) {
+        long capacity = heap.capacity(leaf);
+        return capacity > 2 * LEAF_BYTES_MAX ? super.fitsSameCell(used, newUsed) : newUsed + KeyedEntry.SLACK_BYTES <= capacity;
     }
 
     /**
