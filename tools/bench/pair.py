@@ -22,6 +22,15 @@ def cpu_seconds(pid):
     return sum(user_and_kernel_seconds(pid))
 
 
+def thread_times(pid):
+    """The nanoseconds for which each thread has run, by its ID and by whether it is a compiler."""
+    times = {}
+    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(OSError):
+            times[task.name, "Compiler" in (task / "comm").read_text()] = int((task / "schedstat").read_text().split()[0])
+    return times
+
+
 def resident_bytes(pid):
     """Memory that a process holds."""
     return int(pathlib.Path(f"/proc/{pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
