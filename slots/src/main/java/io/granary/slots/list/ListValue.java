@@ -288,8 +288,8 @@ public final class ListValue {
 
     /** Chooses the encoding after elements were removed. */
     void shrink(CollectionLimits limits) {
-        if (store.encoding(record()) == Encoding.QUICKLIST.code && !exceeds(limits.listNode(), bytes(limits), size(), 2)
-                && (!isLarge() || open(trees.list()).isOneLeaf())) {
+        if (store.encoding(record()) == Encoding.QUICKLIST.code && (!isLarge() || open(trees.list()).isOneLeaf())
+                && !exceeds(limits.listNode(), bytes(limits), size(), 2)) {
             elements.encoding(Encoding.LISTPACK);
         }
         if (isLarge() && store.encoding(record()) == Encoding.LISTPACK.code && bytes(limits) <= PackedValue.BYTES_MAX / 2) {

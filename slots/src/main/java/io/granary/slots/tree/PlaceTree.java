@@ -79,7 +79,16 @@ public final class PlaceTree extends BlockTree {
 
     /** Finds the element with a rank. The rank must be below {@link #size}. */
     public void at(long rank) {
-        place(seek(rank));
+        place(seekElement(rank));
+    }
+
+    /** As {@link #seek}. The last element is found without adding up the sizes of all leaves. */
+    private long seekElement(long rank) {
+        if (rank != size() - 1) {
+            return seek(rank);
+        }
+        seekLastLeaf();
+        return leafElements() - 1;
     }
 
     /** Finds an element by its index in the leaf. The search starts at the nearer end. */
@@ -196,7 +205,7 @@ public final class PlaceTree extends BlockTree {
                 at = leafEnd();
             }
         } else {
-            seek(Math.max(0, rank - 1));
+            seekLastLeaf();
             at = leafEnd();
         }
     }
@@ -259,7 +268,7 @@ public final class PlaceTree extends BlockTree {
         }
         long left = count;
         while (left > 0) {
-            long index = seek(rank);
+            long index = seekElement(rank);
             long elements = leafElements();
             long removed = Math.min(left, elements - index);
             if (removed == elements && head.leaves() > 1) {
