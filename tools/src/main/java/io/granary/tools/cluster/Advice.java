@@ -49,7 +49,7 @@ final class Advice {
     String about(NodeReport node, NodeProblem problem) {
         if (!node.reachable()) {
             // It has told no figures for a command, and would not run one. A pause of all commands also holds CLIENT UNPAUSE.
-            return problem.is(ProblemCode.PAUSED) ? "Wait for the end of the pause" : problem.advice();
+            return problem.is(ProblemCode.PAUSED) ? "Wait for the end of the pause; only a restart ends it sooner" : problem.advice();
         }
         List<NodeReport> involved = survey.involved(problem);
         return switch (problem.known()) {

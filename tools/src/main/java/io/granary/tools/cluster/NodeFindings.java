@@ -78,8 +78,10 @@ final class NodeFindings {
     private Urgency urgency(Complaint complaint) {
         NodeProblem problem = complaint.problem();
         SlotSet own = problem.slots().and(complaint.node().slots());
-        if (problem.is(ProblemCode.NODES_FILE_FAILED) && !(survey.down().isEmpty() && availability.unserved().isEmpty())) {
-            // the node refuses the commands that replace or remove other nodes
+        boolean holdsCommands = problem.is(ProblemCode.PAUSED) && !complaint.node().reachable();
+        if (holdsCommands && !survey.down().isEmpty()
+                || problem.is(ProblemCode.NODES_FILE_FAILED) && !(survey.down().isEmpty() && availability.unserved().isEmpty())) {
+            // the node does not run the commands that replace or remove other nodes
             return Urgency.LOCKED_OUT;
         }
         if (problem.is(AWAITS_REPLICA) && problem.nodes().isEmpty()) {

@@ -176,8 +176,20 @@ class ServiceTest {
         Survey survey = new Survey(List.of(new NodeReport(twoShards().reports().getLast().address(), NodeReport.PAUSED, false, null, List.of(),
                 InfoText.parse(""), InfoText.parse(""), -1, List.of(pause, link))));
 
-        assertThat(survey.service().text()).isEqualTo("a:7004 delays all commands. Wait for the end of the pause");
+        assertThat(survey.service().text()).isEqualTo("a:7004 delays all commands. Wait for the end of the pause; only a restart ends it sooner");
         assertThat(findings(survey)).extracting(Finding::code).containsExactly("paused", "replica-link");
+    }
+
+    /** {@code fix} gives no primary up while a node that may have its keys does not tell its state. */
+    @Test
+    void aPauseOfAllCommandsComesBeforeALostShard() {
+        NodeProblem pause = NodeProblem.guess(Problem.of(ProblemCode.PAUSED, Effect.AT_RISK, "delays all commands").fact("all-commands", 1));
+        List<NodeReport> nodes = new ArrayList<>(without(twoShards(), 1, 3).reports());
+        nodes.set(2, new NodeReport(nodes.get(2).address(), NodeReport.PAUSED, false, nodes.get(2).self(), List.of(), InfoText.parse(""),
+                InfoText.parse(""), -1, List.of(pause)));
+
+        assertThat(new Survey(nodes).service().text()).isEqualTo(
+                "No client is served for 8,192 slots. Also, b:7003 delays all commands. Wait for the end of the pause; only a restart ends it sooner");
     }
 
     // ---- Redis, Valkey and earlier releases ----

@@ -79,8 +79,11 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
             case FULL_MEMORY -> tell(site, server, "CONFIG", "SET", "maxmemory", "1kb");
             case OPEN_SLOT -> openSlot(site, variant);
             case UNOWNED_SLOTS -> all.forEach(each -> tell(site, each, "CLUSTER", "DELSLOTSRANGE", 100, 199));
-            case CLIENT_PAUSE ->
-                    tell(site, server, "CLIENT", "PAUSE", variant ? ALL_COMMANDS_PAUSED_MS : WRITES_PAUSED_MS, variant ? "ALL" : "WRITE");
+            case CLIENT_PAUSE -> {
+                // otherwise all commands would inherit the end of an earlier pause of writes, and the operator would wait for a day
+                tell(site, server, "CLIENT", "UNPAUSE");
+                tell(site, server, "CLIENT", "PAUSE", variant ? ALL_COMMANDS_PAUSED_MS : WRITES_PAUSED_MS, variant ? "ALL" : "WRITE");
+            }
         }
     }
 
