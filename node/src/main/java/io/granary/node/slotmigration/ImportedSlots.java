@@ -124,7 +124,8 @@ final class ImportedSlots {
 
     /**
      * Removes the data of a migration. If this node is replaced before it has done so, its successor removes the data. Like the other
-     * replicas, this node then tracks the import until the stream tells its end.
+     * replicas, this node then tracks the import until the stream tells its end. The same holds for an import that is open in the files
+     * from which this node has started.
      */
     void remove(MigrationJob.Plan plan) {
         if (!services.condition().replica()) {
@@ -133,10 +134,10 @@ final class ImportedSlots {
         }
         // atomic, because the end may arrive at this moment
         told.compute(plan.name(), (job, slots) -> {
-            if (slots == null) {
-                keyspace.hidden().remove(plan.slots());
-            } else {
+            if (slots != null) {
                 ofPrimary.put(job, slots);
+            } else if (!ofPrimary.containsKey(job)) {
+                keyspace.hidden().remove(plan.slots());
             }
             return null;
         });

@@ -69,17 +69,29 @@ class AbandonedImportTest {
         }
     }
 
-    /** The import ends in the replication stream only when the cluster is ok again. */
     @Simulated
     void aTargetThatRestartsAfterItsClaimShowsTheSameKeysAsItsReplica() {
+        restartTargetsShard("Claiming slots", 100);
+    }
+
+    /** The nodes file still has the import. */
+    @Simulated
+    void aTargetThatRestartsAfterItsSuccessShowsTheSameKeysAsItsReplica() {
+        restartTargetsShard("finished. State: success", 0);
+    }
+
+    /** The import ends in the replication stream only when the cluster is ok again. */
+    private static void restartTargetsShard(String moment, int aloneMs) {
         try (DurableCluster cluster = new DurableCluster(1000)) {
             DurableNode replica = cluster.newReplica("R2", cluster.p2);
             cluster.awaitCountedReplicas();
             assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");
-            cluster.moveUntil(cluster.p2, "Claiming slots");
-            DurableCluster.fail(List.of(cluster.p1, cluster.p3), false);
-            Pause.ms(100);
-            DurableCluster.fail(List.of(cluster.p2, replica), false);
+            cluster.moveUntil(cluster.p2, moment);
+            if (aloneMs > 0) {
+                DurableCluster.fail(List.of(cluster.p1, cluster.p3), false);
+                Pause.ms(aloneMs);
+            }
+            DurableCluster.fail(cluster.running(), true);
 
             cluster.startAllBut(List.of(cluster.p1, cluster.p3));
             cluster.await("R2 is in sync", replica::isInSync);
