@@ -116,7 +116,14 @@ final class PrivateKeyReader {
         byte[] key = derived(password.getBytes(StandardCharsets.UTF_8), Arrays.copyOf(vector, 8), keyBytes);
         cipher.init(Cipher.DECRYPT_MODE, new SecretKeySpec(key, aes ? "AES" : "DESede"), new IvParameterSpec(vector));
         try {
-            return cipher.doFinal(block.content());
+            byte[] content = cipher.doFinal(block.content());
+            // the padding alone lets one wrong password of 256 pass
+            Der elements = new Der(content);
+            elements.next(Der.SEQUENCE);
+            if (elements.hasMore()) {
+                throw wrongPassword();
+            }
+            return content;
         } catch (GeneralSecurityException _) {
             throw wrongPassword();
         }

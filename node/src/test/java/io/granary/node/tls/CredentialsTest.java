@@ -84,6 +84,18 @@ final class CredentialsTest {
                 .isInstanceOf(TlsFailure.class).hasMessageContaining("there is no password for it");
     }
 
+    /** One wrong password of 256 leaves a valid padding. */
+    @Test
+    @Tag("system")
+    void eachWrongPasswordOfTheOldFormIsCalledWrong() throws IOException {
+        Files.writeString(certificates.file("password"), PASSWORD);
+        certificates.openssl("rsa -in node.key -traditional -aes128 -passout file:password -out locked.key".split(" "));
+        for (int i = 0; i < 2000; i++) {
+            String wrong = "wrong" + i;
+            assertThatThrownBy(() -> read("node.crt", "locked.key", wrong)).hasMessageContaining("password of the key is wrong");
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16"})
     void whatEditorsAndOperatorsAddDoesNoHarm(String charset) throws TlsFailure, IOException {
