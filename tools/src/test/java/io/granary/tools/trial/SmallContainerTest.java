@@ -170,7 +170,8 @@ class SmallContainerTest {
         // the source frees the changes at once, but ends the move only when its write to the target returns
         awaitUntil(() -> primary.info("migrations").number("slot_migrations_remembered_failed") > 0);
         primary.ask("CONFIG", "SET", "rdb-key-save-delay", 0);
-        assertThat(Files.readString(primary.log())).contains("no more changes can wait for the target");
+        // the node counts the failure before its log has the line
+        awaitUntil(() -> Files.readString(primary.log()).contains("no more changes can wait for the target"));
         cluster.awaitSettled();
     }
 
