@@ -50,7 +50,7 @@ record SyncWatch(TrialCluster cluster) {
             try (Connection one = Connection.to(shard.getFirst()); Connection other = Connection.to(replica)) {
                 Optional<String> position = position(one);
                 // a digest leaves out a database that has only hidden keys, and a new replica learns later which slots are hidden
-                if (position.isEmpty() || !position.equals(position(other)) || SlotMoves.isRunningAt(one)
+                if (position.isEmpty() || !position.equals(position(other)) || SlotMoves.isRunningAt(one) || SlotMoves.isRunningAt(other)
                         || hasLoadedSinceLastImport(replica) && hasKeysOfOthers(shard.getFirst(), one)) {
                     continue;
                 }
