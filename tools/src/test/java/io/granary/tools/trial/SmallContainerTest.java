@@ -296,8 +296,14 @@ class SmallContainerTest {
         return Integer.toString(Slot.of(tag.getBytes(StandardCharsets.US_ASCII)));
     }
 
+    /** Without the pages of program files: the kernel takes them back before it kills, and may charge them to another group. */
     private static long peakMb(TrialNode node) throws IOException {
-        return Files.readAllLines(Path.of("/proc/" + node.pid() + "/status")).stream().filter(line -> line.startsWith("VmHWM:"))
-                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", ""))).findFirst().orElseThrow() >> 10;
+        List<String> status = Files.readAllLines(Path.of("/proc/" + node.pid() + "/status"));
+        return (kilobytes(status, "VmHWM:") - kilobytes(status, "RssFile:")) >> 10;
+    }
+
+    private static long kilobytes(List<String> status, String name) {
+        return status.stream().filter(line -> line.startsWith(name))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", ""))).findFirst().orElseThrow();
     }
 }
