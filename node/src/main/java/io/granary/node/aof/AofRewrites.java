@@ -129,12 +129,12 @@ final class AofRewrites implements AofRewrite.Progress, AutoCloseable {
 
     @Override
     public void failed(Throwable reason) {
-        retryNanos = clock.nanos() + RETRY_NANOS;
         if (reason instanceof InterruptedException) {
             schedule.givenUp();
             log.warning("Background AOF rewrite was given up");
             return;
         }
+        retryNanos = clock.nanos() + RETRY_NANOS;
         schedule.failed();
         String told = reason instanceof IOException ofDisk ? DiskReason.of(ofDisk) : String.valueOf(reason);
         failure = told;

@@ -101,7 +101,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         rewrites = new AofRewrites(disk, folders, snapshots, state, settings, schedule, this::soon, clock, log);
         start = new AofStart(disk, folders, persistence, replication, keyspace, settings, schedule, clock, log, this::open);
         openNanos = clock.nanos();
-        history.onDropped(state::dataReplaced);
+        history.onDropped(this::dataReplaced);
         history.onMore(this::streamed);
         snapshots.onEnd(this::wake);
         settings.onEnabled(this::enabledChanged);
@@ -126,6 +126,12 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         if (condition.replica()) {
             wake();
         }
+    }
+
+    /** A running rewrite would keep the old data in memory, and delay the base file of the new data. */
+    private void dataReplaced() {
+        state.dataReplaced();
+        rewrites.abort();
     }
 
     private void wake() {

@@ -242,10 +242,14 @@ public final class Saves {
     /**
      * Schedules a save after a full sync has replaced this node's data. The old file belongs to another history. After a restart it
      * could claim a higher offset than all other nodes have, although its data are obsolete. In Redis, the file of a replica is the
-     * one that its primary has sent.
+     * one that its primary has sent. A running save ends, because it would keep the old data in memory.
      */
     public void replaced() {
-        if (hasPoints() || disk.exists(target())) {
+        RdbStream saving = background;
+        if (saving != null) {
+            saving.abort();
+        }
+        if (saving != null || hasPoints() || disk.exists(target())) {
             schedule();
         }
     }

@@ -27,12 +27,9 @@ import java.util.regex.Pattern;
  */
 public final class ClusterClient implements AutoCloseable {
 
-    /**
-     * The beginnings of errors that drivers and applications answer with another attempt. A cache is full for a while if it cannot evict some
-     * data: the keys of a slot that is arriving, or replaced data that a snapshot still reads.
-     */
+    /** The beginnings of errors that drivers and applications answer with another attempt. */
     private static final List<String> NOT_DONE = List.of(
-            "CLUSTERDOWN", "TRYAGAIN", "LOADING", "MASTERDOWN", "NOREPLICAS", "READONLY", "MISCONF", "UNBLOCKED", "OOM command not allowed",
+            "CLUSTERDOWN", "TRYAGAIN", "LOADING", "MASTERDOWN", "NOREPLICAS", "READONLY", "MISCONF", "UNBLOCKED",
             "ERR Script attempted to execute a command while the cluster is down");
     /** Stands before such an error if EXEC itself gets it. */
     private static final String REFUSED_EXEC = "EXECABORT Transaction discarded because of: ";

@@ -80,10 +80,15 @@ final class Witness implements AutoCloseable {
             return Outcome.DONE;
         } else if (ClusterClient.isUnconfirmed(last)) {
             return Outcome.UNKNOWN;
-        } else if (last.isError() && ClusterClient.refusal(replies) != null) {
+        } else if (last.isError() && (ClusterClient.refusal(replies) != null || replies.stream().anyMatch(Witness::isFull))) {
             return Outcome.REFUSED;
         }
         throw new AssertionError("these replies do not tell whether the request has run: " + replies);
+    }
+
+    /** The target of a slot move cannot evict the keys that it does not own yet. */
+    private static boolean isFull(Frame reply) {
+        return reply.isError() && reply.text().contains("OOM command not allowed");
     }
 
     private static int movedTo(List<Frame> replies) {

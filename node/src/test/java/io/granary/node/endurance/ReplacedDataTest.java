@@ -1,0 +1,57 @@
+package io.granary.node.endurance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
+
+/** A snapshot keeps the data that it reads in memory. After a full sync, a cache would have to evict its new keys to make room for them. */
+class ReplacedDataTest {
+
+    private static final int KEYS = 60;
+    private static final int MS_TO_FREE = 1000;
+
+    @Simulated
+    void aFullSyncEndsARewrite() {
+        syncDuring("BGREWRITEAOF", "AOF rewrite finished");
+    }
+
+    @Simulated
+    void aFullSyncEndsASave() {
+        syncDuring("BGSAVE", "Background saving terminated with success");
+    }
+
+    private static void syncDuring(String snapshot, String success) {
+        try (DurableCluster cluster = new DurableCluster(1000)) {
+            DurableNode replica = cluster.newReplica("R1", cluster.p1);
+            cluster.awaitCountedReplicas();
+            cluster.await("R1 has its files", () -> isIdle(replica));
+            for (int i = 0; i < KEYS; i++) {
+                assertThat(cluster.p1.ask("SETRANGE", "{b}" + i, "99999", "x")).isEqualTo("100000");
+            }
+            long oneCopy = usedMemory(replica);
+            assertThat(replica.accepts("CONFIG", "SET", "rdb-key-save-delay", "100000")).isTrue();
+            assertThat(replica.ask(snapshot)).contains("started");
+            Pause.ms(100);
+
+            int index = Simulation.lines().size();
+            assertThat(cluster.p1.accepts("DEBUG", "CHANGE-REPL-ID")).isTrue();
+            assertThat(cluster.p1.ask("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("1");
+            DurableCluster.awaitLogged("REPLICA sync: Finished with success", index);
+            Pause.ms(MS_TO_FREE);
+
+            assertThat(usedMemory(replica)).isLessThan(oneCopy * 5 / 4);
+            DurableCluster.awaitLogged(success, index);
+        }
+    }
+
+    private static boolean isIdle(DurableNode node) {
+        String info = node.ask("INFO", "persistence");
+        return info.contains("aof_rewrite_in_progress:0") && info.contains("aof_rewrite_scheduled:0");
+    }
+
+    private static long usedMemory(DurableNode node) {
+        return Long.parseLong(node.ask("INFO", "memory").replaceFirst("(?s).*?used_memory:(\\d+).*", "$1"));
+    }
+}
