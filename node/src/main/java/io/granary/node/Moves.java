@@ -25,7 +25,9 @@ record Moves(Transfers transfers, SlotMigrations migrations) {
                 base.clock(), base.log(), configuration), copies::saveArrivedSlots);
         peers.cluster().onItsWay(migrations::moves);
         copies.replication().dataset().onReplacing(peers.cluster()::replacingData);
-        copies.replication().dataset().onReplaced(migrations::dataReplaced);
+        if (base.clustered()) {
+            copies.persistence().snapshots().record(migrations.openImports());
+        }
         return new Moves(transfers, migrations);
     }
 }

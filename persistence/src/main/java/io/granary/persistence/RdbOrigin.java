@@ -1,5 +1,6 @@
 package io.granary.persistence;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,17 +12,20 @@ import org.jspecify.annotations.Nullable;
  * @param replication the last position in the replication log that the data include, or null
  * @param aofBase whether the RDB is the base of an append-only file
  * @param sourceVersion the highest version of a change for a source, {@value io.granary.persistence.RdbOrigin#SOURCE_VERSION}; 0 for none
+ * @param imports a text for each unfinished import of slots, {@value io.granary.persistence.RdbOrigin#IMPORT}
  */
 public record RdbOrigin(
         String redisVersion, long createdUnixSeconds, long usedMemoryBytes, @Nullable ReplicationPoint replication, boolean aofBase,
-        long sourceVersion) {
+        long sourceVersion, List<String> imports) {
 
     /** The name of an auxiliary field that other servers ignore. */
     public static final String SOURCE_VERSION = "granary-source-version";
+    /** The name of a further such field, which may occur several times. */
+    public static final String IMPORT = "granary-import";
 
-    /** The origin of data without changes for sources. */
+    /** The origin of data without changes for sources, and without imports. */
     public RdbOrigin(String redisVersion, long createdUnixSeconds, long usedMemoryBytes, @Nullable ReplicationPoint replication, boolean aofBase) {
-        this(redisVersion, createdUnixSeconds, usedMemoryBytes, replication, aofBase, 0);
+        this(redisVersion, createdUnixSeconds, usedMemoryBytes, replication, aofBase, 0, List.of());
     }
 
     /**

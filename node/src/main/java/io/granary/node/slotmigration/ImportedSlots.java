@@ -1,12 +1,14 @@
 package io.granary.node.slotmigration;
 
 import io.granary.node.changes.Propagation;
+import io.granary.node.snapshot.OpenImports;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Effects;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.StripeLock;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -16,11 +18,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * migration, and again after a failed one.
  *
  * <p>Replicas get the data in the replication stream, which also tells them the slots. So the replicas hide these keys, too, and a
- * replica that is promoted during the migration removes the incomplete data. The stream repeats the slots regularly, because a
- * replica may have had its full sync after the first time. Redis and Valkey would treat these requests as errors in the stream. So
- * if one of the replicas runs Redis or Valkey, no replica is told.
+ * replica that is promoted during the migration removes the incomplete data. A snapshot names the imports that are open at its
+ * moment. The stream also repeats them regularly, for replicas of release 0.2 and for base files of commands. Redis and Valkey would treat
+ * these requests as errors in the stream. So if one of the replicas runs Redis or Valkey, no replica is told.
  */
-final class ImportedSlots {
+final class ImportedSlots implements OpenImports {
 
     private static final int FORGET_TRIES = 5;
     private static final long FORGET_RETRY_MS = 200;
@@ -46,6 +48,34 @@ final class ImportedSlots {
     /** Whether slots may have arrived in this shard since the last call. A replica does not know whether an import has succeeded. */
     boolean takeArrival() {
         return arrived.getAndSet(false);
+    }
+
+    // ---- in snapshots
+
+    @Override
+    public List<String> describe() {
+        // an import moves from the first map to the second
+        Map<String, SlotSet> open = new TreeMap<>(told);
+        open.putAll(ofPrimary);
+        return open.entrySet().stream().map(each -> each.getKey() + ":" + each.getValue()).toList();
+    }
+
+    /** A node that knows no other has got its file from an operator, who wants all keys. */
+    @Override
+    public void loaded(List<String> descriptions) {
+        if (services.condition().replica()) {
+            untrackAll();
+        }
+        if (steps.view().nodes().size() == 1) {
+            return;
+        }
+        for (String text : descriptions) {
+            int colon = text.lastIndexOf(':');
+            SlotSet slots = colon < 0 ? null : SlotRanges.parse(text.substring(colon + 1));
+            if (slots != null && !told.containsKey(text.substring(0, colon))) {
+                track(text.substring(0, colon), slots);
+            }
+        }
     }
 
     // ---- on the target
@@ -89,37 +119,41 @@ final class ImportedSlots {
     }
 
     private void announceEnd(String job) {
-        if (told.containsKey(job) && tellEnd(job)) {
-            told.remove(job);
+        if (told.containsKey(job)) {
+            tellEnd(job);
         }
     }
 
-    /** Returns false if this node is no primary any more. */
-    private boolean tellEnd(String job) {
-        return services.changes().await() && tell(() -> effects.request(Effects.NO_DATABASE, 5)
-                .arg("CLUSTER").arg("SYNCSLOTS").arg("IMPORTED").arg("NAME").arg(job));
+    /** Does nothing if this node is no primary any more. */
+    private void tellEnd(String job) {
+        if (services.changes().await()) {
+            tell(() -> {
+                untrack(job);
+                effects.request(Effects.NO_DATABASE, 5).arg("CLUSTER").arg("SYNCSLOTS").arg("IMPORTED").arg("NAME").arg(job);
+            });
+        }
     }
 
     /**
-     * Appends a request to the replication log, and ends the change that the caller has begun. The lock of a slot is held meanwhile, so
-     * this node cannot stop being a primary. Returns false if it is a replica already.
+     * Appends a request to the replication log unless this node is a replica, and ends the change that the caller has begun. The lock of a
+     * slot is held meanwhile, so this node cannot stop being a primary, and no snapshot can begin.
      */
-    private synchronized boolean tell(Runnable request) {
+    private synchronized void tell(Runnable request) {
         StripeLock lock = keyspace.stripe(0);
         lock.lock();
         try {
-            if (!propagation.active() || services.condition().replica()) {
-                return !services.condition().replica();
+            if (!services.condition().replica()) {
+                request.run();
+                if (propagation.active()) {
+                    propagation.append(effects);
+                }
+                effects.clear();
             }
-            request.run();
-            propagation.append(effects);
-            effects.clear();
         } finally {
             lock.unlock();
             services.changes().end();
         }
         propagation.wake();
-        return true;
     }
 
     /**
@@ -205,7 +239,6 @@ final class ImportedSlots {
                     + ", which the former primary has not completed");
             services.cluster().deleteKeys(slots.toArray());
             tellEnd(job);
-            untrack(job);
         });
     }
 }

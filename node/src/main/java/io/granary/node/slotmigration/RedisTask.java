@@ -1,11 +1,8 @@
 package io.granary.node.slotmigration;
 
-import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -33,20 +30,10 @@ record RedisTask(String name, boolean imports, SlotSet slots) {
             throw INVALID;
         }
         boolean imports = parts[OPERATION].equals("import") && !ENDED.contains(parts[STATE]);
-        return new RedisTask(parts[0], imports, slots(parts[SLOTS]));
-    }
-
-    private static SlotSet slots(String ranges) {
-        List<SlotRange> slots = new ArrayList<>();
-        try {
-            for (String range : ranges.split(" ")) {
-                int dash = range.indexOf('-');
-                slots.add(new SlotRange(Integer.parseInt(range, 0, dash, 10),
-                        Integer.parseInt(range, dash + 1, range.length(), 10)));
-            }
-        } catch (IllegalArgumentException | IndexOutOfBoundsException _) {
+        SlotSet slots = SlotRanges.parse(parts[SLOTS]);
+        if (slots == null) {
             throw INVALID;
         }
-        return SlotSet.of(slots);
+        return new RedisTask(parts[0], imports, slots);
     }
 }

@@ -7,6 +7,7 @@ import io.granary.node.dispatch.NodeCall;
 import io.granary.node.info.InfoSection;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.priority.ThreadPriority;
+import io.granary.node.snapshot.OpenImports;
 import io.granary.slots.command.Command;
 import java.io.IOException;
 import java.util.List;
@@ -279,9 +280,8 @@ public final class SlotMigrations implements AutoCloseable {
         return !job.state().isFinal() && job.slots().contains(slot);
     }
 
-    /** A full sync has replaced the data of this node. The new primary's stream names its imported slots again. */
-    public void dataReplaced() {
-        imported.untrackAll();
+    public OpenImports openImports() {
+        return imported;
     }
 
     // ---- as time goes by

@@ -7,6 +7,7 @@ import io.granary.slots.SlotSet;
 import io.granary.slots.packed.IntegerText;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Reads and writes sets of slots as arguments of requests. */
 final class SlotRanges {
@@ -21,6 +22,21 @@ final class SlotRanges {
             words.add(Integer.toString(range.last()));
         }
         return words;
+    }
+
+    /** Reads a text such as {@code 0-5460 7000}. Returns null if it is invalid. */
+    static @Nullable SlotSet parse(String text) {
+        List<SlotRange> ranges = new ArrayList<>();
+        try {
+            for (String range : text.split(" ", -1)) {
+                int dash = range.indexOf('-');
+                int last = Integer.parseInt(range.substring(dash + 1));
+                ranges.add(new SlotRange(dash < 0 ? last : Integer.parseInt(range.substring(0, dash)), last));
+            }
+        } catch (IllegalArgumentException _) {
+            return null;
+        }
+        return SlotSet.of(ranges);
     }
 
     /** The slot in this argument if it belongs to the set, else -1. */

@@ -3,6 +3,8 @@ package io.granary.node.snapshot;
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.slots.packed.NativeBytes;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The auxiliary fields of an RDB that a node uses. Invalid values are treated as missing. */
@@ -11,7 +13,11 @@ final class RdbFacts {
     private static final int SHOWN_CHARS_MAX = 64;
     private static final String REPLICATION_ID = "[0-9a-f]{40}";
     private static final long NONE = -1;
+    private static final int IMPORTS_MAX = 256;
+    /** Enough for every second slot. */
+    private static final int IMPORT_CHARS_MAX = 100_000;
 
+    private final List<String> imports = new ArrayList<>();
     private String producer = "";
     private @Nullable String replicationId;
     private long offset = NONE;
@@ -26,6 +32,11 @@ final class RdbFacts {
             case "repl-offset" -> offset = number(text);
             case "repl-stream-db" -> streamDatabase = number(text);
             case RdbOrigin.SOURCE_VERSION -> sourceVersion = Math.max(0, number(text));
+            case RdbOrigin.IMPORT -> {
+                if (imports.size() < IMPORTS_MAX && value.length() <= IMPORT_CHARS_MAX) {
+                    imports.add(value.text(IMPORT_CHARS_MAX));
+                }
+            }
             default -> {
                 // the field is of no use here
             }
@@ -43,6 +54,11 @@ final class RdbFacts {
     /** The highest version of a change for a source; 0 if there is none. */
     long sourceVersion() {
         return sourceVersion;
+    }
+
+    /** See {@link OpenImports}. */
+    List<String> imports() {
+        return imports;
     }
 
     /** The version of the server that wrote it, or empty. */

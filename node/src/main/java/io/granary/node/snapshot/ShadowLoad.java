@@ -313,6 +313,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         try {
             keyspace.replaceBy(shadow, services.clock().unixMs());
             functions.swapIn();
+            services.imports().loaded(facts.imports());
             ended = true;
             atTheSwap.run();
         } finally {

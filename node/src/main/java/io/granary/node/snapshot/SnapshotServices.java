@@ -31,6 +31,7 @@ public final class SnapshotServices {
     private final Demand demand;
     private final AtomicLong sourceVersion;
     private final CollectionSettings collections;
+    private volatile OpenImports imports = OpenImports.NONE;
 
     /**
      * @param allocator called when a snapshot begins
@@ -70,6 +71,14 @@ public final class SnapshotServices {
 
     AtomicLong sourceVersion() {
         return sourceVersion;
+    }
+
+    OpenImports imports() {
+        return imports;
+    }
+
+    void imports(OpenImports open) {
+        imports = open;
     }
 
     Clock clock() {

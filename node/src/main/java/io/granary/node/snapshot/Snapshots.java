@@ -34,6 +34,11 @@ public final class Snapshots implements AutoCloseable {
         this.services = services;
     }
 
+    /** Lets snapshots name the imports of a node in a cluster, and tells it of those in the snapshots that it loads. */
+    public void record(OpenImports imports) {
+        services.imports(imports);
+    }
+
     /** Whether a snapshot is running. */
     public boolean running() {
         return current != null || borrower != null;

@@ -104,7 +104,6 @@ class AbandonedImportTest {
         }
     }
 
-    /** The new base file has the key, and does not say that it belongs to an import. */
     @Simulated
     void aTargetRemovesTheKeysAgainIfItLosesItsPowerBeforeTheDeletionIsOnDisk() {
         try (DurableCluster cluster = new DurableCluster(1000, "--appendfsync", "everysec")) {
@@ -125,6 +124,31 @@ class AbandonedImportTest {
             cluster.startAllBut(List.of());
             cluster.await("the key is removed", () -> keysOfSlot(cluster.p2).equals("0"));
             assertThat(cluster.p2.view().importing()).isEmpty();
+        }
+    }
+
+    /** The replication stream has named the import before the snapshot, and has not repeated it yet. */
+    @Simulated
+    void aReplicaLearnsOfTheImportFromItsFullSync() {
+        try (DurableCluster cluster = new DurableCluster(1000, "--repl-diskless-sync-delay", "0")) {
+            DurableNode replica = cluster.newReplica("R2", cluster.p2);
+            cluster.awaitCountedReplicas();
+            assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");
+            cluster.moveUntil(cluster.p2, "-> waiting-to-pause");
+            cluster.p1.fail(true);
+
+            int index = Simulation.lines().size();
+            assertThat(cluster.p2.accepts("DEBUG", "CHANGE-REPL-ID")).isTrue();
+            assertThat(cluster.p2.ask("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("1");
+            DurableCluster.awaitLogged("REPLICA sync: Finished with success", index);
+            cluster.p2.fail(true);
+            cluster.await("R2 has the key", () -> keysOfSlot(replica).equals("1"));
+            assertThat(replica.ask("DBSIZE")).isEqualTo("0");
+
+            assertThat(replica.accepts("CLUSTER", "FAILOVER", "TAKEOVER")).isTrue();
+            cluster.startAllBut(List.of());
+            cluster.await("the key is removed", () -> keysOfSlot(replica).equals("0"));
+            cluster.await("the source serves the key", () -> cluster.p1.ask("GET", "{b}moved").equals("1"));
         }
     }
 

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Compares a replica with its primary soon after each sync, because a later full sync would hide the damage. Clients go on meanwhile: two
@@ -19,7 +18,6 @@ import java.util.stream.Stream;
 record SyncWatch(TrialCluster cluster) {
 
     private static final Pattern SYNC = Pattern.compile("Successful partial resynchronization|REPLICA sync: Finished with success");
-    private static final Pattern LOAD = Pattern.compile("DB loaded from|REPLICA sync: Finished with success");
     private static final Pattern POSITION = Pattern.compile("master_replid:\\w+|master_repl_offset:\\d+");
     private static final long POLL_MS = 500;
     private static final int ATTEMPTS = 4;
@@ -49,9 +47,8 @@ record SyncWatch(TrialCluster cluster) {
             }
             try (Connection one = Connection.to(shard.getFirst()); Connection other = Connection.to(replica)) {
                 Optional<String> position = position(one);
-                // a digest leaves out a database that has only hidden keys, and a new replica learns later which slots are hidden
-                if (position.isEmpty() || !position.equals(position(other)) || SlotMoves.isRunningAt(one) || SlotMoves.isRunningAt(other)
-                        || hasLoadedSinceLastImport(replica) && hasKeysOfOthers(shard.getFirst(), one)) {
+                // a digest leaves out a database that has only hidden keys, and a node shows or hides the slots of its own import before its replicas
+                if (position.isEmpty() || !position.equals(position(other)) || SlotMoves.isRunningAt(one) || SlotMoves.isRunningAt(other)) {
                     continue;
                 }
                 List<String> digests = List.of(one.ask("DEBUG", "DIGEST").text(), other.ask("DEBUG", "DIGEST").text());
@@ -65,19 +62,6 @@ record SyncWatch(TrialCluster cluster) {
             }
         }
         return null;
-    }
-
-    private static boolean hasLoadedSinceLastImport(int replica) {
-        return Simulation.lines().reversed().stream().takeWhile(line -> !line.text().contains("New slot import job"))
-                .anyMatch(line -> LOAD.matcher(line.text()).find() && line.host().name().equals(Integer.toString(replica)));
-    }
-
-    /** A primary hides what is left of an import until it has removed it. */
-    private boolean hasKeysOfOthers(int primary, Connection node) {
-        List<Integer> slots = cluster.runningViews().filter(view -> view.myself().knownPort() == primary)
-                .flatMap(view -> cluster.usedSlots().stream().filter(slot -> !view.isMine(slot))).toList();
-        return Stream.of("0", "1").anyMatch(database -> !node.ask("SELECT", database).isError()
-                && slots.stream().anyMatch(slot -> !node.ask("CLUSTER", "COUNTKEYSINSLOT", slot.toString()).text().equals("0")));
     }
 
     private static String differenceIfReachable(int replica, int primary) {

@@ -108,6 +108,9 @@ public final class RdbWriter implements SnapshotWriter {
         if (origin.sourceVersion() > 0) {
             auxiliary(RdbOrigin.SOURCE_VERSION, origin.sourceVersion());
         }
+        for (String open : origin.imports()) {
+            auxiliary(RdbOrigin.IMPORT, open);
+        }
     }
 
     /** Writes the code of a function library. All libraries come before all keys. */
