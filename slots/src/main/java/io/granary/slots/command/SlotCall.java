@@ -92,7 +92,7 @@ public class SlotCall extends KeyLookup {
 
     /** Whether a record of this call's store is a string. */
     public final boolean isString(long record) {
-        return store().type(record) == ValueType.STRING.code;
+        return store().isString(record);
     }
 
     /** Whether a look-up has found a record. Throws an error if the record has another type. */

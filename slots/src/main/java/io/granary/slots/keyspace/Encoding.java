@@ -48,12 +48,17 @@ public enum Encoding {
 
     /** The encoding in a number from {@link #kind}. */
     public static Encoding ofKind(int kind) {
-        return BY_CODE[kind >>> 4];
+        return BY_CODE[KindByte.encoding(kind)];
     }
 
-    /** Combines this encoding and a type into one number, for {@link SlotStore#put}. */
+    /** Whether a byte from a peer names a type and an encoding of this version. */
+    public static boolean isKind(int kind) {
+        return KindByte.encoding(kind) < BY_CODE.length && KindByte.type(kind) < ValueType.COUNT;
+    }
+
+    /** Combines this encoding and a type into one byte, for {@link SlotStore#put}. A type with a code from 16 on is always {@link #RAW}. */
     public int kind(ValueType type) {
-        return RecordLayout.kind(type.code, code);
+        return KindByte.of(type.code, code);
     }
 
     /** The encoding of a set or hash that has become too large for this one. */

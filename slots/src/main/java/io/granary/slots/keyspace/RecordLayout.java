@@ -15,7 +15,7 @@ import java.lang.foreign.MemorySegment;
  * wide     header (8) key length (4) value length (4) expiry (8)  key  value
  *
  * header, from the lowest bit:
- *   type 4 | encoding 4 | access clock 24 | flags 6 | group 6 | key length 8 | value length 12
+ *   kind 8 | access clock 24 | flags 6 | group 6 | key length 8 | value length 12
  * </pre>
  *
  * <p>One load of the header describes a narrow record completely. Its key has at most 255 bytes and its value at most 4095. The
@@ -36,7 +36,6 @@ final class RecordLayout {
     private static final int MAX_NARROW_KEY = 0xFF;
     private static final int MAX_NARROW_VALUE = 0xFFF;
 
-    static final int ENCODING_SHIFT = 4;
     private static final int CLOCK_SHIFT = 8;
     private static final int CLOCK_MASK = 0xFFFFFF;
     private static final int KEY_SHIFT = 44;
@@ -101,17 +100,14 @@ final class RecordLayout {
     }
 
     static int type(long header) {
-        return (int) header & 0xF;
+        return KindByte.type(kind(header));
     }
 
     static int encoding(long header) {
-        return (int) header >>> ENCODING_SHIFT & 0xF;
+        return KindByte.encoding(kind(header));
     }
 
-    static int kind(int type, int encoding) {
-        return type | encoding << ENCODING_SHIFT;
-    }
-
+    /** Type and encoding, as a {@link KindByte}. */
     static int kind(long header) {
         return (int) header & 0xFF;
     }

@@ -70,7 +70,7 @@ public final class SlotStore extends WritableRecords {
     /** Changes only the name that OBJECT ENCODING returns. */
     public void encoding(long record, int encoding) {
         keep(record);
-        int kind = RecordLayout.kind(type(record), encoding);
+        int kind = KindByte.of(type(record), encoding);
         database.kindChanged(slot, kind(record), kind);
         RecordLayout.kind(memory, record, kind);
     }

@@ -98,6 +98,10 @@ abstract sealed class StoredRecords implements CellOwner permits WritableRecords
         return RecordLayout.type(header(record));
     }
 
+    public final boolean isString(long record) {
+        return KindByte.isString(kind(record));
+    }
+
     /** The encoding of the value as {@link Encoding#code}. */
     public final int encoding(long record) {
         return RecordLayout.encoding(header(record));

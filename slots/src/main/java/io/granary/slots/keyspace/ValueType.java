@@ -1,6 +1,6 @@
 package io.granary.slots.keyspace;
 
-/** The type of a record's value. The codes are those of Redis's object types, which RDB files and DEBUG use. */
+/** The type of a record's value. Slot moves send the codes, so a code never changes. A new type takes the next one ({@link KindByte}). */
 public enum ValueType {
     STRING(0, "string"),
     LIST(1, "list"),
@@ -19,7 +19,7 @@ public enum ValueType {
     PATH_HASH(10, "pathhash"),
     /** A compressed bitmap. Other bitmaps are strings. */
     BITMAP(11, "bitmap"),
-    /** In Redis, these four are values of a module. They take the last codes: a further type needs one of the free encodings, too. */
+    /** In Redis, these four are values of a module. */
     CUCKOO(12, "MBbloomCF"),
     COUNT_MIN(13, "CMSk-TYPE"),
     TOP_K(14, "TopK-TYPE"),
@@ -27,7 +27,9 @@ public enum ValueType {
 
     private static final ValueType[] BY_CODE = values();
 
-    /** The number of the type in a record; it has four bits. */
+    static final int COUNT = BY_CODE.length;
+
+    /** The number of the type, which is also its position in this enum. */
     public final int code;
 
     private final String text;
@@ -43,7 +45,7 @@ public enum ValueType {
 
     /** The type in a number from {@link Encoding#kind}. */
     public static ValueType ofKind(int kind) {
-        return BY_CODE[kind & 0xF];
+        return BY_CODE[KindByte.type(kind)];
     }
 
     /** The name of an encoding of this type that OBJECT ENCODING returns. */

@@ -83,7 +83,7 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
     public long putString(
             MemorySegment key, long keyOffset, int keyLength, long hash,
             MemorySegment value, long valueOffset, long valueLength, int encoding, long expiryMs) {
-        int kind = RecordLayout.kind(ValueType.STRING.code, encoding);
+        int kind = KindByte.of(ValueType.STRING.code, encoding);
         return put(key, keyOffset, keyLength, hash, value, valueOffset, valueLength, kind, expiryMs);
     }
 
@@ -149,14 +149,14 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
             long record, long hash,
             MemorySegment value, long valueOffset, long valueLength, int kind, long expiryMs) {
         long header = header(record);
-        int type = RecordLayout.type(header);
+        int before = RecordLayout.kind(header);
         long target = record;
         long tree = RecordLayout.isLarge(header) ? head(record) : SlotStore.NONE;
         if (tree == SlotStore.NONE && RecordLayout.valueLength(memory, record, header) == valueLength
                 && (RecordLayout.hasExpiryRoom(header) == (expiryMs != RecordLayout.NO_EXPIRY) || RecordLayout.isWide(header))) {
             // The most common case by far: the record does not move, and only these words change.
             keep(record);
-            database.kindChanged(slot, RecordLayout.kind(header), kind);
+            database.kindChanged(slot, before, kind);
             RecordLayout.kind(memory, record, kind);
             if (RecordLayout.hasExpiryRoom(header)) {
                 setExpiry(record, hash, expiryMs);
@@ -173,7 +173,7 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         if (tree != SlotStore.NONE) {
             discard(tree);
         }
-        if (type != RecordLayout.type(kind)) {
+        if (before != kind && KindByte.type(before) != KindByte.type(kind)) {
             typeChanged(hash);
         }
         return target;
@@ -214,7 +214,7 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         keep(record);
         long header = header(record);
         long before = RecordLayout.isLarge(header) ? head(record) : SlotStore.NONE;
-        int kind = RecordLayout.kind(RecordLayout.type(header), encoding);
+        int kind = KindByte.of(RecordLayout.type(header), encoding);
         long moved = reshape(record, hash, 0, REFERENCE_BYTES, kind, expiry(record), false);
         refer(moved, head);
         if (before != SlotStore.NONE) {
@@ -280,7 +280,7 @@ abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
         long oldLength = RecordLayout.valueLength(memory, record, header);
         long kept = Math.min(oldLength, newValueLength);
         keep(record, 0, kept < oldLength ? oldLength : 0);
-        int kind = RecordLayout.kind(RecordLayout.type(header), encoding);
+        int kind = KindByte.of(RecordLayout.type(header), encoding);
         long moved = reshape(record, hash, kept, newValueLength, kind, expiry(record), newValueLength > oldLength);
         if (newValueLength > kept) {
             memory.asSlice(valueOffset(moved) + kept, newValueLength - kept).fill((byte) 0);

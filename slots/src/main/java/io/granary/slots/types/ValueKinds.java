@@ -49,12 +49,8 @@ public final class ValueKinds {
      * @param kind type and encoding, from the peer's record
      */
     public boolean isValid(int kind, MemorySegment bytes, long offset, long length) {
-        int type = kind & 0xF;
-        int encoding = kind >>> 4 & 0xF;
-        if (type >= byType.length || byType[type] == null || encoding > Encoding.STREAM_IDEMPOTENT.code) {
-            return false;
-        }
-        return byType[type].isValid(Encoding.ofKind(kind), bytes, offset, length);
+        ValueKind of = Encoding.isKind(kind) ? of(ValueType.ofKind(kind)) : null;
+        return of != null && of.isValid(Encoding.ofKind(kind), bytes, offset, length);
     }
 
     /**

@@ -182,7 +182,7 @@ class SlotStoreTest {
         long target = fixture.find("target");
         store.overwrite(
                 target, fixture.hash("target"), store.memory(), store.valueOffset(source), store.valueLength(source),
-                RecordLayout.kind(ValueType.STRING.code, store.encoding(source)), -1);
+                KindByte.of(ValueType.STRING.code, store.encoding(source)), -1);
         assertThat(fixture.get("target")).isEqualTo("something");
     }
 
