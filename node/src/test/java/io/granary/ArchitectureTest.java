@@ -1,6 +1,7 @@
 package io.granary;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
@@ -22,13 +23,17 @@ import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import io.granary.gossip.machine.Gossip;
 import io.granary.lua.LuaState;
+import io.granary.modules.DataCommands;
 import io.granary.modules.DataTypes;
+import io.granary.modules.LoadPartsCommand;
 import io.granary.node.Node;
 import io.granary.persistence.disk.Disk;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
+import io.granary.slots.memory.NativeMemory;
 import io.granary.sources.SourceDefinition;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -134,6 +139,13 @@ class ArchitectureTest {
         check(noClasses().that(not(features.or(name("io.granary.node.Features")))).should().dependOnClassesThat(features));
     }
 
+    /** The core of a node names no single module. It knows the two lists, and the command that carries large values of any module. */
+    @Test
+    void theCoreKnowsOnlyTheListsOfTheModules() {
+        check(noClasses().that(resideInAPackage("io.granary.node..").and(not(inNode("features.*")))).should().dependOnClassesThat(
+                resideInAPackage("io.granary.modules..").and(not(belongToAnyOf(DataTypes.class, DataCommands.class, LoadPartsCommand.class)))));
+    }
+
     @Test
     void noFeatureKnowsAnother() {
         check(slices().matching("io.granary.node.features.(*)..").should().notDependOnEachOther());
@@ -216,10 +228,13 @@ class ArchitectureTest {
                         resideInAPackage("io.netty.buffer..").or(resideInAPackage("io.netty.util.."))))));
     }
 
+    /** Other classes hold offsets into a segment, whose bounds the JVM checks. So they cannot touch memory outside of it. */
     @Test
-    void addressesAreSeenByTheStoreAlone() {
-        check(noClasses().that().resideOutsideOfPackages("io.granary.slots.memory..", "io.granary.node..")
-                .should().dependOnClassesThat().haveFullyQualifiedName("sun.misc.Unsafe"));
+    void onlyTheAllocatorMakesMemoryOfAnAddress() {
+        check(noClasses().that(not(name(NativeMemory.class.getName()))).should().accessTargetWhere(describe("chooses its own bounds",
+                access -> access.getTargetOwner().isEquivalentTo(MemorySegment.class)
+                        && Set.of("ofAddress", "reinterpret").contains(access.getName()))));
+        check(noClasses().should().dependOnClassesThat().haveNameMatching("(sun|jdk.internal).misc.Unsafe|io.netty.util.internal.PlatformDependent"));
     }
 
     @Test
