@@ -61,8 +61,10 @@ public final class GossipSection {
     private void addByLot(@Nullable Node receiver, List<GossipEntry> entries) {
         int known = state.nodes().size();
         int wanted = Math.min(Math.max(known / 10, ENTRIES_LEAST), Math.min(known - 2, ENTRIES_LIMIT));
+        // Dead members may stay contested for good, and must leave room for news of the others.
+        int most = Math.max(wanted, Math.min(entries.size() + 1, ENTRIES_LIMIT));
         Set<Node> drawn = new HashSet<>();
-        for (int tries = wanted * 3; tries > 0 && entries.size() < wanted; tries--) {
+        for (int tries = wanted * 3; tries > 0 && entries.size() < most; tries--) {
             Node node = state.randomNode();
             if (worthTelling(node, receiver) && !node.is(NodeFlag.PFAIL) && drawn.add(node)) {
                 entries.add(entry(node));

@@ -139,6 +139,24 @@ class OperatorTest {
         }
     }
 
+    /** Three of the dead members stay contested, and each heartbeat names them. */
+    @Simulated
+    void aNodeJoinsAClusterWhoseMembersAreMostlyDead() throws IOException {
+        try (Site site = formed(Setting.DEFAULT, 3, 1)) {
+            Stream.of(0, 2).forEach(primary -> {
+                site.lose(site.servers().get(primary), false);
+                Pause.ms(3L * site.nodeTimeoutMs());
+            });
+            site.shards().getLast().forEach(server -> site.lose(server, false));
+            Pause.ms(3L * site.nodeTimeoutMs());
+            String member = site.servers().get(1).address();
+            Run.of("fix", member, "--fix-with-unreachable-primaries", "--yes", "-a", Site.OLD_PASSWORD, "--timeout", "4");
+
+            Run.expecting(0, "add-node", site.newServer("", Site.OLD_PASSWORD).address(), member, "--replica", "-a", Site.OLD_PASSWORD,
+                    "--timeout", "4");
+        }
+    }
+
     /** The key of the slot can move only when its primary takes writes again. */
     @Simulated
     void aReplicaIsAddedAlthoughASlotIsOpen() throws IOException {
