@@ -232,8 +232,9 @@ final class Reception {
             safety.confirmed(sender, header);
         }
         if (news) {
+            Node predecessor = sender.primary;
             role(sender, header);
-            slots(link, sender, header);
+            slots(link, sender, header, predecessor);
             epochs.partFrom(sender, header.configEpoch());
             votes.heardFrom(sender);
             for (GossipEntry entry : heartbeat.gossip()) {
@@ -272,7 +273,7 @@ final class Reception {
         }
     }
 
-    private void slots(Link link, Node sender, BusHeader header) {
+    private void slots(Link link, Node sender, BusHeader header, @Nullable Node predecessor) {
         Node claimant = sender.isPrimary() ? sender : sender.primary;
         if (claimant != null && claimant != sender && hasMissedEpoch(claimant, header)) {
             // The replica may have been excluded. It could neither say why it gets no votes, nor take over by order.
@@ -282,7 +283,7 @@ final class Reception {
             return;
         }
         if (sender.isPrimary()) {
-            claims.claimed(sender, header.configEpoch(), header.slots());
+            claims.claimed(sender, header.configEpoch(), header.slots(), predecessor);
         } else if (header.slots().isEmpty() && header.stamp() != null && claimant.isFailing() && claimant.isVoter()) {
             // The replica has missed the first slots of its primary, and would never stand for election.
             messages.update(link, claimant);

@@ -37,6 +37,11 @@ import org.jspecify.annotations.Nullable;
  * slot, because after a partition the owner itself may not be able to tell.
  * (4) A primary that becomes a replica of its shard's new primary hands over all slots at once.
  *
+ * <p>ONE PRIMARY FOR EACH SHARD. A primary and its replicas follow a replica that has taken its place, even if that replica claims only some
+ * of the slots. The shard's history continues there, so the former primary has no better data for the other slots. If it kept them, the
+ * elections of the two nodes would contest each other for ever. An equal shard ID alone is no proof of such a failover: a wrong guess would
+ * cost all keys of a primary.
+ *
  * <p>WHEN A SLOT IS LOST, its keys are deleted here: the new owner has its own copy, or an operator has forced the change.
  * If the keys were kept, deleted data would reappear when the slot returns.
  */
@@ -77,8 +82,12 @@ public final class SlotClaims {
         }
     }
 
-    /** A primary claims slots in an epoch: by its own heartbeat, or by another node's UPDATE. */
-    public void claimed(Node claimer, long epoch, SlotSet slots) {
+    /**
+     * A primary claims slots in an epoch: by its own heartbeat, or by another node's UPDATE.
+     *
+     * @param predecessor the primary that the claimer followed until this message; null if it was no replica
+     */
+    public void claimed(Node claimer, long epoch, SlotSet slots, @Nullable Node predecessor) {
         if (claimer == state.myself || claimer.slots().equals(slots) && state.abandoned().isEmpty()) {
             return;
         }
@@ -107,6 +116,9 @@ public final class SlotClaims {
         gain.succeeded.forEach(owner -> state.succeeds(claimer, owner));
         store(gain);
         if (mine != null && gain.fromMine > 0 && !gain.reopened) {
+            if (predecessor == mine && epoch > mine.configEpoch) {
+                state.release(mine.slots());
+            }
             lost(claimer, mine, slots.size() == gain.fromMine);
         }
     }
@@ -247,11 +259,12 @@ public final class SlotClaims {
             moreClaimed(node, update);
             return;
         }
+        Node predecessor = node.primary;
         promote(node);
         node.configEpoch = update.configEpoch();
         state.currentEpoch = Math.max(state.currentEpoch, node.configEpoch);
         state.changedDurably();
-        claimed(node, update.configEpoch(), update.slots());
+        claimed(node, update.configEpoch(), update.slots(), predecessor);
     }
 
     /**
@@ -260,7 +273,7 @@ public final class SlotClaims {
      */
     private void moreClaimed(Node node, BusMessage.Update update) {
         if (node.isPrimary()) {
-            claimed(node, update.configEpoch(), node.slots().minus(state.abandoned()).plus(update.slots()));
+            claimed(node, update.configEpoch(), node.slots().minus(state.abandoned()).plus(update.slots()), null);
         }
     }
 
@@ -306,7 +319,7 @@ public final class SlotClaims {
             state.changedDurably();
             if (successor != null && header.stamp() != null && !claimed.isEmpty()) {
                 // This message ends the contest of the node. So this node must also learn whether the successor has won slots of a hand-over.
-                claimed(successor, epoch, claimed);
+                claimed(successor, epoch, claimed, null);
             }
         } else if (!node.isReplica()) {
             state.becomes(node, NodeFlag.REPLICA);

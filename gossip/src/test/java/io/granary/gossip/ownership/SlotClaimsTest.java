@@ -311,9 +311,55 @@ final class SlotClaimsTest {
         b.primary = subject.gossip.myself();
         claims(b, 0, SlotSet.range(0, 3));
         b.primary = null;
+        claims(b, 5, SlotSet.EMPTY);
         claims(b, 5, SlotSet.range(0, 2));
         assertTrue(subject.view.myself().isPrimary());
         claims(a, 6, SlotSet.of(3, 20));
         assertEquals(b.id, subject.view.myself().primary());
+    }
+
+    @Test
+    void aPrimaryFollowsTheReplicaThatHasReplacedItWithFewerSlots() {
+        leadWithReplicaB();
+        b.primary = null;
+        claims(b, 5, SlotSet.range(0, 2));
+        assertEquals(b.id, subject.view.myself().primary());
+        assertNull(owner(3));
+        assertTrue(subject.outputs.stream().noneMatch(Output.DropKeys.class::isInstance), subject.outputs::toString);
+    }
+
+    @Test
+    void anUpdateTellsAPrimaryThatItsReplicaHasReplacedItWithFewerSlots() {
+        leadWithReplicaB();
+        a.send(a.link, new BusMessage.Update(a.header(), 5, b.id, SlotSet.range(0, 2)));
+        assertEquals(b.id, subject.view.myself().primary());
+    }
+
+    @Test
+    void aReplicaFollowsTheSiblingThatHasReplacedItsPrimaryWithFewerSlots() {
+        claims(a, 3, SlotSet.range(0, 3));
+        subject.ask(new OperatorRequest.Replicate(a.id.hex(), false));
+        b.primary = a.id;
+        claims(b, 3, SlotSet.range(0, 3));
+        b.primary = null;
+        claims(b, 5, SlotSet.range(0, 2));
+        assertEquals(b.id, subject.view.myself().primary());
+    }
+
+    /** The node has left its primary without a new shard ID, and an operator gives it one slot. */
+    @Test
+    void aPrimaryKeepsItsOtherSlotsIfAFormerReplicaGetsOneLater() {
+        leadWithReplicaB();
+        b.primary = null;
+        claims(b, 0, SlotSet.EMPTY);
+        claims(b, 5, SlotSet.of(0));
+        assertEquals(b.seen().shard(), subject.view.myself().shard());
+        assertEquals("1-3", subject.view.ownedBy(subject.view.myself()).toString());
+    }
+
+    private void leadWithReplicaB() {
+        subject.ask(new OperatorRequest.AddSlots(new int[] {0, 1, 2, 3}));
+        b.primary = subject.gossip.myself();
+        claims(b, 0, SlotSet.range(0, 3));
     }
 }

@@ -139,6 +139,21 @@ class OperatorTest {
         }
     }
 
+    /** If the former primary kept these slots, it and its successor would contest each other, and no primary would get a lease. */
+    @Simulated
+    void aReplacedPrimaryReturnsWithSlotsThatTheOthersHaveForgotten() throws IOException {
+        try (Site site = formed(Setting.LINEARIZABLE_ON_DISK, 3, 1)) {
+            Clients clients = new Clients(site);
+            clients.fill();
+            site.kill(site.servers().getFirst(), true);
+            Pause.ms(3L * site.nodeTimeoutMs());
+            clients.work(true);
+            new Fault(Kind.UNOWNED_SLOTS, 0, true, 0).strike(site);
+            repair(site, clients, operator(site));
+            clients.requireWrites(SlotSet.EMPTY);
+        }
+    }
+
     /** Three of the dead members stay contested, and each heartbeat names them. */
     @Simulated
     void aNodeJoinsAClusterWhoseMembersAreMostlyDead() throws IOException {
