@@ -15,7 +15,10 @@
     <fileSet>
       <directory>${maven.multiModuleProjectDirectory}</directory>
       <outputDirectory/>
-      <includes><include>LICENSE</include></includes>
+      <includes>
+        <include>LICENSE</include>
+        <include>THIRD-PARTY.md</include>
+      </includes>
     </fileSet>
   </fileSets>
   <dependencySets>

@@ -97,8 +97,8 @@ class PackagesTest {
     @Test
     void theArchiveRunsAClusterFromAReadOnlyFolder() throws Exception {
         run("tar", "-xzf", built("granary-*.tar.gz"), "--strip-components=1", "-C", installed);
-        assertThat(List.of("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "docs/operating/install.md"))
-                .allMatch(page -> Files.isReadable(installed.resolve(page)));
+        assertThat(List.of("README.md", "CHANGELOG.md", "SECURITY.md", "LICENSE", "THIRD-PARTY.md", "ARCHITECTURE.md", "CONTRIBUTING.md",
+                "docs/operating/install.md")).allMatch(page -> Files.isReadable(installed.resolve(page)));
         setPermissions("r-xr-xr-x");
         Map<Path, FileTime> before = installedFiles();
         Path granary = Files.createSymbolicLink(folder.resolve("granary"), installed.resolve("bin/granary"));
@@ -142,6 +142,8 @@ class PackagesTest {
         assertThat(run(dpkg, "--field", debianPackage, "Version")).isEqualTo(Version.GRANARY + "\n");
         assertThat(run(dpkg, "--field", debianPackage, "Description")).contains("(commit " + Build.COMMIT + ")");
         run(dpkg, "--extract", debianPackage, installed);
+        assertThat(installed.resolve("usr/share/doc/granary/copyright")).content().contains("/usr/lib/granary/THIRD-PARTY.md");
+        assertThat(installed.resolve("usr/lib/granary/THIRD-PARTY.md")).isNotEmptyFile();
         setPermissions("r-xr-xr-x");
 
         String packaged = Files.readString(installed.resolve("etc/granary/granary.conf"));
