@@ -25,19 +25,19 @@ public final class TDigestReadCommands {
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.TDIGEST,
         Command.of("TDIGEST.QUANTILE", "key quantile:double [quantile:double ...]", TDigestReadCommands::quantile)
-                .doc("2.4.0", ESTIMATES, "Estimates the values below which these shares of the observations lie.")
+                .doc("2.4.0", ESTIMATES, "Estimates the values at these quantiles of the observations.")
                 .flags(READONLY, FAST)
                 .keys(RO, ACCESS),
         Command.of("TDIGEST.CDF", "key value:double [value:double ...]", TDigestReadCommands::cdf)
-                .doc("2.4.0", ESTIMATES, "Estimates the shares of the observations that lie below these values.")
+                .doc("2.4.0", ESTIMATES, "Estimates the shares of the observations below these values.")
                 .flags(READONLY, FAST)
                 .keys(RO, ACCESS),
         Command.of("TDIGEST.RANK", "key value:double [value:double ...]", (SlotCall call) -> rank(call, false))
-                .doc("2.4.0", ESTIMATES, "Estimates how many observations lie below these values.")
+                .doc("2.4.0", ESTIMATES, "Estimates how many observations are below these values.")
                 .flags(READONLY, FAST)
                 .keys(RO, ACCESS),
         Command.of("TDIGEST.REVRANK", "key value:double [value:double ...]", (SlotCall call) -> rank(call, true))
-                .doc("2.4.0", ESTIMATES, "Estimates how many observations lie above these values.")
+                .doc("2.4.0", ESTIMATES, "Estimates how many observations are above these values.")
                 .flags(READONLY, FAST)
                 .keys(RO, ACCESS),
         Command.of("TDIGEST.BYRANK", "key rank [rank ...]", (SlotCall call) -> byRank(call, false))

@@ -228,7 +228,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
     private void follow(Part part, IncrementReader reader, boolean first) throws StartFailure {
         String id = reader.historyId();
         if (first && id != null && historyId != null && reader.firstOffset() != offset) {
-            throw new StartFailure("The append only file " + part.name() + " begins behind offset " + reader.firstOffset()
+            throw new StartFailure("The append only file " + part.name() + " begins after offset " + reader.firstOffset()
                     + " of the replication log, but what was loaded before ends at offset " + offset + ": commands are missing",
                     EXIT);
         }

@@ -294,7 +294,7 @@ final class AofState {
     private void publish() {
         String reason = failure;
         condition.unwritten(enabled() ? reason : null);
-        gate.get().obstacle(reason);
+        gate.get().fileFailure(reason);
         progressed();
     }
 

@@ -31,7 +31,7 @@ public final class ReplyGate {
     private volatile Runnable onWaiting = () -> { };
     private volatile Runnable onWaitingForReplicas = () -> { };
     /** The error for clients while the append-only file cannot be written; null while it can. */
-    private volatile @Nullable String obstacle;
+    private volatile @Nullable String fileFailure;
     /** Whether too few replicas can be reached for {@code cluster-write-quorum}. */
     private volatile boolean lacksReplicas;
 
@@ -131,7 +131,7 @@ public final class ReplyGate {
      * so.
      */
     private @Nullable String reason(long offset) {
-        String file = obstacle;
+        String file = fileFailure;
         return file != null && !isInFile(offset) ? file
                 : offset > atReplicas && lacksReplicas ? Unconfirmed.WITHOUT_REPLICAS : null;
     }
@@ -243,8 +243,8 @@ public final class ReplyGate {
      * Sets why the append-only file cannot be written, so that an error replaces the waiting replies. Null means that it can be written
      * again.
      */
-    public void obstacle(@Nullable String reason) {
-        obstacle = reason == null ? null : Unconfirmed.unwritten(reason);
+    public void fileFailure(@Nullable String reason) {
+        fileFailure = reason == null ? null : Unconfirmed.unwritten(reason);
         wake();
     }
 

@@ -47,7 +47,7 @@ final class MemoryGroupWords {
             }
             i++;
             if (i == words.size()) {
-                throw refused("there is no value behind '" + word + "'");
+                throw refused("there is no value after '" + word + "'");
             }
             String value = words.get(i);
             switch (word) {

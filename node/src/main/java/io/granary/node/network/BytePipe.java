@@ -91,7 +91,7 @@ public final class BytePipe implements ReadableByteChannel {
         synchronized (this) {
             await();
             if (!chunks.isEmpty()) {
-                throw new IOException("there are bytes behind the end of the RDB");
+                throw new IOException("there are bytes after the end of the RDB");
             }
         }
     }

@@ -11,22 +11,22 @@ import java.util.concurrent.TimeUnit;
 public final class RefusedConnection extends ChannelInboundHandlerAdapter {
 
     private final String error;
-    private final int patienceMs;
+    private final int timeoutMs;
 
     /**
      * @param error an error in RESP, without the line end
-     * @param patienceMs how long the peer may take to read the error. If the connection closed at once, a peer that sends first
+     * @param timeoutMs how long the peer may take to read the error. If the connection closed at once, a peer that sends first
      *     would see a reset instead of the error
      */
-    public RefusedConnection(String error, int patienceMs) {
+    public RefusedConnection(String error, int timeoutMs) {
         this.error = error;
-        this.patienceMs = patienceMs;
+        this.timeoutMs = timeoutMs;
     }
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
         context.writeAndFlush(Unpooled.wrappedBuffer((error + "\r\n").getBytes(StandardCharsets.ISO_8859_1)))
-                .addListener(_ -> context.executor().schedule(() -> context.close(), patienceMs, TimeUnit.MILLISECONDS));
+                .addListener(_ -> context.executor().schedule(() -> context.close(), timeoutMs, TimeUnit.MILLISECONDS));
     }
 
     @Override

@@ -92,7 +92,7 @@ public final class MetricsPage {
         if (figures.text("following_up").isEmpty()) {
             return;
         }
-        page.gauge("granary_following_up", "0 if the following of another server stands still, or is far behind")
+        page.gauge("granary_following_up", "0 if the following of another server has stopped, or lags far behind")
                 .add(figures.text("following_up"));
         long lagMs = Long.parseLong(figures.text("following_lag_ms"));
         if (lagMs >= 0) {

@@ -42,7 +42,7 @@ public final class PubSubCommands {
                         .flags(PUBSUB, NOSCRIPT, LOADING, STALE),
                 Command.of("SSUBSCRIBE", "shardchannel [shardchannel ...]", this::subscribeInShard)
                         .doc("7.0.0", "O(N) where N is the number of shard channels to subscribe to.",
-                                "Subscribes to shard channels, which all lie in one slot.")
+                                "Subscribes to shard channels, which are all in one slot.")
                         .channels(ChannelUse.ALL)
                         .flags(PUBSUB, NOSCRIPT, LOADING, STALE)
                         .keySpec(KeySpec.range(1, -1, 1, KeyFlag.NOT_KEY)),

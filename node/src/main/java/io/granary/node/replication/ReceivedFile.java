@@ -77,7 +77,7 @@ final class ReceivedFile implements AutoCloseable {
         try (RdbReader reader = new RdbReader(reading(), length(), true, databases)) {
             reader.read(looking);
             if (reader.position() < length()) {
-                throw new IOException("there are bytes behind the end of the RDB");
+                throw new IOException("there are bytes after the end of the RDB");
             }
         }
         return Math.max(looking.bytes, length());

@@ -109,7 +109,7 @@ final class SnapshotIntake {
         try (ShadowLoad data = loading.shadow(true, notice)) {
             LoadedRdb rdb = data.load(source, length);
             if (rdb.unread().length > 0) {
-                throw new IOException("there are bytes behind the end of the RDB");
+                throw new IOException("there are bytes after the end of the RDB");
             }
             pipe.requireEnd();
             return receiver.loaded(data, rdb);

@@ -114,8 +114,8 @@ public final class SharedIndexes {
     }
 
     /** As {@link #changeSynonyms} for the arguments of FT.CREATE. They are empty if the index was removed meanwhile. */
-    public void changeIndex(String index, long patienceMs, UnaryOperator<List<String>> change) throws InterruptedException {
-        change(SharedKind.INDEX, index, patienceMs, change);
+    public void changeIndex(String index, long timeoutMs, UnaryOperator<List<String>> change) throws InterruptedException {
+        change(SharedKind.INDEX, index, timeoutMs, change);
     }
 
     /**
@@ -123,26 +123,26 @@ public final class SharedIndexes {
      *
      * @param change has no effect on a list that it has changed already
      */
-    public void changeSynonyms(String index, long patienceMs, UnaryOperator<List<String>> change) throws InterruptedException {
-        change(SharedKind.SYNONYMS, index, patienceMs, change);
+    public void changeSynonyms(String index, long timeoutMs, UnaryOperator<List<String>> change) throws InterruptedException {
+        change(SharedKind.SYNONYMS, index, timeoutMs, change);
     }
 
     /** As {@link #changeSynonyms} for the words of a dictionary. Without words, there is no dictionary. */
-    public void changeDictionary(String name, long patienceMs, UnaryOperator<List<String>> change) throws InterruptedException {
-        change(SharedKind.DICTIONARY, name, patienceMs, change);
+    public void changeDictionary(String name, long timeoutMs, UnaryOperator<List<String>> change) throws InterruptedException {
+        change(SharedKind.DICTIONARY, name, timeoutMs, change);
     }
 
     /** If two nodes change a list at the same time, the later change wins. The other node sees this when both have met, and repeats its own. */
-    private void change(SharedKind kind, String name, long patienceMs, UnaryOperator<List<String>> change) throws InterruptedException {
+    private void change(SharedKind kind, String name, long timeoutMs, UnaryOperator<List<String>> change) throws InterruptedException {
         for (int i = 0; i < TRIES && sharing.change(kind, name, change); i++) {
             apply();
-            awaitOthers(patienceMs);
+            awaitOthers(timeoutMs);
         }
     }
 
     /** Waits until the nodes that can be reached have the definitions of this one, but not for ever. */
-    public void awaitOthers(long patienceMs) throws InterruptedException {
-        for (long left = patienceMs; left > 0 && differs.getAsBoolean(); left -= POLL_MS) {
+    public void awaitOthers(long timeoutMs) throws InterruptedException {
+        for (long left = timeoutMs; left > 0 && differs.getAsBoolean(); left -= POLL_MS) {
             TimeUnit.MILLISECONDS.sleep(POLL_MS);
         }
     }

@@ -214,7 +214,7 @@ final class RecordImporter implements AutoCloseable {
         long told = bytes.get(LONG, at + PackedRecords.PIECE_POSITION);
         long from = told < 0 ? store.valueLength(record) : told;
         if (from > store.valueLength(record) || from + length > Integer.MAX_VALUE) {
-            throw StreamException.unreadable("a piece that lies outside of its string");
+            throw StreamException.unreadable("a piece outside of its string");
         }
         record = lengthen(store, record, hash, bytes.get(INT, at + PackedRecords.STRING_LENGTH));
         record = store.resize(record, hash, Math.max(store.valueLength(record), from + length), Encoding.RAW.code);

@@ -204,12 +204,12 @@ class ReplyGateTest {
     void whatCannotBecomeSafeIsNotAcknowledged() {
         inFile(0);
         assertThat(first.send("SET a 1\r\nINCR a\r\n")).isEmpty();
-        gate.obstacle("No space left on device");
+        gate.fileFailure("No space left on device");
         loop.run();
         assertThat(first.received()).isEqualTo(FULL.repeat(2));
         assertThat(second.send("SET b 1\r\n") + second.received()).isEqualTo(FULL);
         assertThat(second.send("GET a\r\n")).isEqualTo("$1\r\n2\r\n");
-        gate.obstacle(null);
+        gate.fileFailure(null);
         inFile(3);
         assertThat(second.send("DEL nothing\r\n")).isEqualTo(":0\r\n");
     }

@@ -92,7 +92,7 @@ class MemoryGroupListTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', value = {
         "a b                            | unknown word 'b'",
-        "a pattern                      | there is no value behind 'pattern'",
+        "a pattern                      | there is no value after 'pattern'",
         "a pattern x                    | as in cache:*",
         "a pattern x?*                  | as in cache:*",
         "a pattern x*y*                 | as in cache:*",

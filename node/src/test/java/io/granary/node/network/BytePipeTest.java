@@ -81,7 +81,7 @@ class BytePipeTest {
     void bytesBehindTheEndAreFound() {
         pipe.write(bytes(1));
         pipe.end();
-        assertThatThrownBy(pipe::requireEnd).hasMessageContaining("behind the end");
+        assertThatThrownBy(pipe::requireEnd).hasMessageContaining("after the end");
     }
 
     @Test

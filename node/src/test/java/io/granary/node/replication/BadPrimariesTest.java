@@ -102,7 +102,7 @@ class BadPrimariesTest {
                 new Bad("broken near the end", "Failed trying to load", snapshot(flipped(0.97))),
                 new Bad("wrong checksum", "the checksum is wrong", snapshot(flipped(1))),
                 new Bad("too short", "Failed trying to load", snapshot(Arrays.copyOf(RDB, RDB.length - 5))),
-                new Bad("too long", "bytes behind the end of the RDB", snapshot(Arrays.copyOf(RDB, RDB.length + 5))),
+                new Bad("too long", "bytes after the end of the RDB", snapshot(Arrays.copyOf(RDB, RDB.length + 5))),
                 new Bad("a type of another kind", "list", snapshot(withList())),
                 new Bad("a new type", "the unknown type 99 at key 'k'", snapshot(ascii("REDIS0099c\1k"))),
                 new Bad("closed in the middle", "the connection was closed by the master", dialogue -> {
@@ -117,7 +117,7 @@ class BadPrimariesTest {
                     dialogue.untilPsync();
                     dialogue.say(FULL + "$EOF:" + MARK + "\r\n").say(Arrays.copyOf(RDB, RDB.length / 2)).say(MARK).listen();
                 }),
-                new Bad("mark too late", "bytes behind the end of the RDB", dialogue -> {
+                new Bad("mark too late", "bytes after the end of the RDB", dialogue -> {
                     dialogue.untilPsync();
                     dialogue.say(FULL + "$EOF:" + MARK + "\r\n").say(RDB).say("more" + MARK).listen();
                 }));

@@ -200,7 +200,7 @@ public final class IncrementReader implements AutoCloseable {
         if (Annotation.checksum(content) != log.checksum()) {
             // this is checked first, because further reads may replace the buffer
             boolean unwritten = endsWithZeros(content);
-            requireGood(unwritten && !has((int) all + 1), "a wrong checksum of the " + log.length() + " bytes behind the line");
+            requireGood(unwritten && !has((int) all + 1), "a wrong checksum of the " + log.length() + " bytes after the line");
             torn = "a batch that was not written to its end";
             return false;
         }
@@ -293,7 +293,7 @@ public final class IncrementReader implements AutoCloseable {
             boolean ours = Annotation.begins(requests, from, to, Annotation.LOG)
                     || Annotation.begins(requests, from, to, Annotation.HISTORY);
             if (ours) {
-                throw new AofException("a line with a checksum behind commands without one", position + from);
+                throw new AofException("a line with a checksum after commands without one", position + from);
             }
         }
         if (inside.marks() > 0) {

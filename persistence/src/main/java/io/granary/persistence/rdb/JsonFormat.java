@@ -112,7 +112,7 @@ final class JsonFormat implements ModuleFormat {
             }
         }
         if (in.length() != ModuleData.END) {
-            throw in.refusal("there is more behind a JSON document");
+            throw in.refusal("there is more after a JSON document");
         }
         return Encoding.RAW;
     }

@@ -111,7 +111,7 @@ final class PathHashFormat implements ModuleFormat {
                 into.add(entry.segment(), 0, (int) entry.length());
             }
             if (--left[0] == 0 && in.length() != ModuleData.END) {
-                throw in.refusal("there is more behind a path hash");
+                throw in.refusal("there is more after a path hash");
             }
         });
     }

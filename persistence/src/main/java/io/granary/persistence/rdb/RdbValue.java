@@ -73,7 +73,7 @@ public final class RdbValue implements AutoCloseable {
 
     private void requireEnd(RdbInput input) throws RdbException {
         if (left == 0 && input == own && input.left() != 0) {
-            throw input.refusal("there are bytes behind the value");
+            throw input.refusal("there are bytes after the value");
         }
     }
 

@@ -96,7 +96,7 @@ abstract class SketchFormat implements ModuleFormat {
         }
         readFields(ModuleData.encoding(rdbType), in, into);
         if (in.length() != ModuleData.END) {
-            throw in.refusal("there is more behind a " + name);
+            throw in.refusal("there is more after a " + name);
         }
         return Encoding.RAW;
     }

@@ -148,7 +148,7 @@ final class VectorSetReader {
             throw in.refusal("the links between the elements of a vector set are damaged");
         }
         if (in.length() != ModuleData.END) {
-            throw in.refusal("there is more behind a vector set");
+            throw in.refusal("there is more after a vector set");
         }
         if (!numbered) {
             into.add(ids.segment(), 0, Math.toIntExact(ids.length()));

@@ -96,7 +96,7 @@ class BloomFormatTest {
         "04 0201 02807fffffff 0205 0202 | a key has 2147483647 Bloom filters",
         "04 0202 0201 0205 0202 F | a Bloom filter is damaged",
         "04 0201 0201 0207 0202 F | a Bloom filter is damaged",
-        "04 0201 0201 0205 0202 F 0201 | there is more behind a Bloom filter",
+        "04 0201 0201 0205 0202 F 0201 | there is more after a Bloom filter",
         "04 0201 0201 0205 0202 0501 | a value of a module has an unexpected field",
         "04 0201 0201 0205 0202 024064 047b14ae47e17a743f 0209 04e9862fb2350e2640 0240400200 0508 0000000000000000 0201 "
                 + "| a Bloom filter is damaged",

@@ -122,7 +122,7 @@ final class DumpPayloadTest {
         assertThatThrownBy(() -> read(sealed(10))).hasMessageContaining("ends in the middle");
         assertThatThrownBy(() -> read(sealed(10, 99))).hasMessageContaining("unknown type 99");
         assertThatThrownBy(() -> read(sealed(10, 0, 5, 'x'))).hasMessageContaining("longer than the 1 bytes");
-        assertThatThrownBy(() -> read(sealed(10, 0, 1, 'x', 'y'))).hasMessageContaining("behind the value");
+        assertThatThrownBy(() -> read(sealed(10, 0, 1, 'x', 'y'))).hasMessageContaining("after the value");
         assertThatThrownBy(() -> read(sealed(10, 0, 0xC3, 3, 66, 0, 'a', 0x20))).hasMessageContaining("packed");
         assertThatThrownBy(() -> read(sealed(10, 0, 0x80, 0, 0x20, 0, 0))).hasMessageContaining("longer than any may be");
     }

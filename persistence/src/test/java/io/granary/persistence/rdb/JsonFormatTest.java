@@ -82,7 +82,7 @@ class JsonFormatTest {
     @CsvSource(delimiter = '|', value = {
         "3 | 05037b227d | a JSON document is damaged: EOF while parsing a string at line 1 column 3",
         "3 | 0201 | a value of a module has an unexpected field",
-        "4 | 0502810102 | there is more behind a JSON document",
+        "4 | 0502810102 | there is more after a JSON document",
         "4 | 05019f | the CBOR of a JSON document is damaged",
         "4 | 0503d84041 | the CBOR of a JSON document is damaged",
         "4 | 050261ff | the CBOR of a JSON document is damaged",

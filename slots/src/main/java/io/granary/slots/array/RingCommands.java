@@ -24,7 +24,7 @@ public final class RingCommands {
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.ARRAY,
         Command.of("ARINSERT", "key value:string [value:string ...]", RingCommands::insert)
-                .doc("8.8.0", "O(N) where N is the number of values.", "Adds elements to an array behind its cursor.")
+                .doc("8.8.0", "O(N) where N is the number of values.", "Adds elements to an array after its cursor.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, UPDATE)
                 .since(FeatureLevel.RELEASE_3),

@@ -31,22 +31,22 @@ public final class ListCommands {
     public static final List<Command<SlotCall>> TABLE = Command.family(
             Group.LIST,
         Command.of("LPUSH", "key element [element ...]", (SlotCall call) -> push(call, ListEnd.LEFT, false))
-                .doc("1.0.0", PUSH_COMPLEXITY, "Adds elements in front of a list, which is created if the key is missing.")
+                .doc("1.0.0", PUSH_COMPLEXITY, "Prepends elements to a list, which is created if the key is missing.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, INSERT)
                 .history("2.4.0", "Accepts multiple `element` arguments."),
         Command.of("RPUSH", "key element [element ...]", (SlotCall call) -> push(call, ListEnd.RIGHT, false))
-                .doc("1.0.0", PUSH_COMPLEXITY, "Adds elements behind a list, which is created if the key is missing.")
+                .doc("1.0.0", PUSH_COMPLEXITY, "Appends elements to a list, which is created if the key is missing.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, INSERT)
                 .history("2.4.0", "Accepts multiple `element` arguments."),
         Command.of("LPUSHX", "key element [element ...]", (SlotCall call) -> push(call, ListEnd.LEFT, true))
-                .doc("2.2.0", PUSH_COMPLEXITY, "Adds elements in front of a list that exists.")
+                .doc("2.2.0", PUSH_COMPLEXITY, "Prepends elements to a list that exists.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, INSERT)
                 .history("4.0.0", "Accepts multiple `element` arguments."),
         Command.of("RPUSHX", "key element [element ...]", (SlotCall call) -> push(call, ListEnd.RIGHT, true))
-                .doc("2.2.0", PUSH_COMPLEXITY, "Adds elements behind a list that exists.")
+                .doc("2.2.0", PUSH_COMPLEXITY, "Appends elements to a list that exists.")
                 .flags(WRITE, DENYOOM, FAST)
                 .keys(RW, INSERT)
                 .history("4.0.0", "Accepts multiple `element` arguments."),

@@ -86,7 +86,7 @@ public final class SortedSetRangeCommands {
         Command.of("ZLEXCOUNT", "key min:string max:string",
                 (SlotCall call) -> count(call, MemberRange.ByMember.of(call.request(), 2, 3)))
                 .doc("2.8.9", "O(log(N)) with N being the number of elements in the sorted set.",
-                        "Returns how many members of a sorted set lie between two others.")
+                        "Returns how many members of a sorted set are between two others.")
                 .flags(READONLY, FAST)
                 .keys(RO, ACCESS),
         Command.of("ZREMRANGEBYRANK", "key start stop",

@@ -28,7 +28,7 @@ public final class ReadCommand {
             Group.STREAM,
         Command.of("XREAD", "[COUNT count] [MAXCOUNT max-count:integer] [MAXSIZE max-size:integer] "
                         + "[BLOCK milliseconds] STREAMS <key [key ...] id [id ...]>", ReadCommand::run)
-                .doc("5.0.0", "", "Returns the entries of some streams behind the IDs given, and waits for one if there is none.")
+                .doc("5.0.0", "", "Returns the entries of some streams after the given IDs, and waits for one if there is none.")
                 .flags(BLOCKING, READONLY)
                 .keys(RO, ACCESS)
                 .history("8.10.0", "Added the `MAXCOUNT` and `MAXSIZE` options."));

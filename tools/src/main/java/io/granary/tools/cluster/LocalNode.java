@@ -162,7 +162,7 @@ public final class LocalNode {
         for (String directive : directives) {
             if (!lines.contains(directive.strip())) {
                 throw new IOException("node " + address + " exists already, without '" + directive + "': add this line to "
-                        + configuration() + " and to the files of the other nodes, and start the nodes anew");
+                        + configuration() + " and to the files of the other nodes, and start the nodes again");
             }
         }
     }

@@ -85,7 +85,7 @@ final class Replay {
     private static void copyChanges(ByteBuffer requests, WritableByteChannel out) throws IOException {
         RequestScanner scanner = new RequestScanner();
         if (!scanner.scan(requests) || scanner.unitEnd() != requests.remaining()) {
-            throw new IOException("the moment lies inside of a command");
+            throw new IOException("the moment is inside of a command");
         }
         int from = 0;
         for (int i = 0; i < scanner.marks(); i++) {

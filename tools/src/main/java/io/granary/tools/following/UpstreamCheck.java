@@ -127,14 +127,14 @@ public final class UpstreamCheck {
 
     /**
      * What the operator can do if primaries have a later version than Granary knows, send scripts to their replicas instead of their
-     * changes, or have {@link Belongings}.
+     * changes, or have {@link UncopiedState}.
      */
     public List<String> advice() throws IOException {
         List<String> advice = new ArrayList<>();
         for (UpstreamPrimary primary : upstream.primaries()) {
             advice.add(UpstreamVersion.advice(primary));
             advice.add(UpstreamScripts.advice(primary, countCalls(primary)));
-            advice.addAll(Belongings.warnings(primary.connection(), target));
+            advice.addAll(UncopiedState.warnings(primary.connection(), target));
         }
         return advice.stream().filter(text -> !text.isEmpty()).distinct().toList();
     }

@@ -66,7 +66,7 @@ final class BackupCommand implements Callable<Integer> {
         BackupWork work = new BackupWork(backup, survey, options.access());
         Queue<String> files = new ConcurrentLinkedQueue<>();
         Backup.Taken taken;
-        try (ProgressLine _ = new ProgressLine(screen, work, "the same command takes the backup anew")) {
+        try (ProgressLine _ = new ProgressLine(screen, work, "the same command takes the backup again")) {
             taken = backup.take(survey, options.patientAccess(), each -> {
                 work.finished(each.primary());
                 files.add(each.primary().address() + ": " + Table.grouped(each.bytes()) + " bytes in " + each.file().getFileName());

@@ -17,7 +17,7 @@ import io.granary.tools.following.Findings;
 import io.granary.tools.following.FollowState;
 import io.granary.tools.following.Follower;
 import io.granary.tools.following.Lack;
-import io.granary.tools.following.Room;
+import io.granary.tools.following.MemoryEstimate;
 import io.granary.tools.following.Upstream;
 import io.granary.tools.following.UpstreamCheck;
 import java.io.IOException;
@@ -126,11 +126,11 @@ final class FollowCommand implements Callable<Integer> {
             if (standaloneServer > 0) {
                 ClosedServer.in(survey, standaloneServer - 1).ifPresent(options.screen()::warn);
             }
-            Room room = Room.of(upstream, survey, standaloneServer);
-            tell(room, facts);
+            MemoryEstimate estimate = MemoryEstimate.of(upstream, survey, standaloneServer);
+            tell(estimate, facts);
             facts.put("examinedKeys", check.examinedKeys());
             if (dryRun) {
-                tellChecked(upstream.addresses(), check.examinedKeys(), room);
+                tellChecked(upstream.addresses(), check.examinedKeys(), estimate);
             }
             return tell(old, lacks, modules);
         } catch (ErrorReply refused) {
@@ -158,7 +158,7 @@ final class FollowCommand implements Callable<Integer> {
         return facts;
     }
 
-    private void tellChecked(List<Address> primaries, long examinedKeys, Room room) {
+    private void tellChecked(List<Address> primaries, long examinedKeys, MemoryEstimate estimate) {
         Screen screen = options.screen();
         screen.say("Checked the old primaries " + primaries.stream().map(Address::toString).collect(Collectors.joining(", ")) + ":");
         screen.say("  that they accept replicas, and that the cluster has their databases");
@@ -166,21 +166,21 @@ final class FollowCommand implements Callable<Integer> {
                 + Table.counted(examinedKeys, "random key", "random keys"));
         screen.say("  the users, cached scripts and search indexes, which are not copied");
         screen.say("  whether a take-over can make them refuse writes");
-        screen.say("  " + sizes(room));
+        screen.say("  " + sizes(estimate));
         screen.say("Nothing was copied");
     }
 
-    private static String sizes(Room room) {
-        return "the data take " + Table.size(room.dataBytes()) + " at the old side, and " + (room.freeBytes().isEmpty()
-                ? "the cluster has no maxmemory" : "maxmemory of the cluster leaves room for " + Table.size(room.freeBytes().getAsLong()));
+    private static String sizes(MemoryEstimate estimate) {
+        return "the data take " + Table.size(estimate.dataBytes()) + " at the old side, and " + (estimate.freeBytes().isEmpty()
+                ? "the cluster has no maxmemory" : "maxmemory of the cluster leaves room for " + Table.size(estimate.freeBytes().getAsLong()));
     }
 
-    /** Only a warning, because Granary may need less memory than the old server. {@link Room#require} decides. */
-    private void tell(Room room, Map<String, Object> facts) {
-        facts.put("dataBytes", room.dataBytes());
-        room.freeBytes().ifPresent(bytes -> facts.put("freeBytes", bytes));
-        if (!room.isEnough()) {
-            options.screen().warn("the cluster may be too small: " + sizes(room) + ". Raise maxmemory"
+    /** Only a warning, because Granary may need less memory than the old server. {@link MemoryEstimate#require} decides. */
+    private void tell(MemoryEstimate estimate, Map<String, Object> facts) {
+        facts.put("dataBytes", estimate.dataBytes());
+        estimate.freeBytes().ifPresent(bytes -> facts.put("freeBytes", bytes));
+        if (!estimate.isEnough()) {
+            options.screen().warn("the cluster may be too small: " + sizes(estimate) + ". Raise maxmemory"
                     + (standaloneServer == 0 ? ", or add primaries" : ""));
         }
     }
@@ -249,7 +249,7 @@ final class FollowCommand implements Callable<Integer> {
             MemoryCheck memory = limits.check(survey, options);
             if (memory.applies()) {
                 try (Upstream upstream = Upstream.open(order.source(), access)) {
-                    Room.require(upstream, survey, standaloneServer, memory);
+                    MemoryEstimate.require(upstream, survey, standaloneServer, memory);
                 }
             }
             follower.start(order, options.patientAccess());

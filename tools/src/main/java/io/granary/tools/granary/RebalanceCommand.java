@@ -54,7 +54,7 @@ final class RebalanceCommand implements Callable<Integer> {
     private boolean useEmpty;
 
     @Option(names = "--zones",
-            description = "also let replicas exchange their primaries, so that no shard lies in one availability zone or on one host")
+            description = "also let replicas exchange their primaries, so that no shard is in one availability zone or on one host")
     private boolean zones;
 
     @Option(names = "--sample", defaultValue = "5", paramLabel = "SECONDS",

@@ -290,7 +290,7 @@ final class UpCommand implements Callable<Integer> {
         List<Address> open = credentials.given() ? cluster.openNodes() : List.of();
         if (!open.isEmpty()) {
             throw new IOException("node " + open.getFirst() + " was configured without a password: add requirepass and"
-                    + " masterauth to the granary.conf of each node in " + data.path() + ", and start the nodes anew");
+                    + " masterauth to the granary.conf of each node in " + data.path() + ", and start the nodes again");
         }
     }
 

@@ -17,7 +17,7 @@ import io.granary.tools.cluster.MemoryCheck;
 import io.granary.tools.cluster.MemoryLimit;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
-import io.granary.tools.following.Belongings;
+import io.granary.tools.following.UncopiedState;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
@@ -136,7 +136,7 @@ public final class Importing implements AutoCloseable {
 
     /** What the operator has to do about the users and scripts of the server. */
     public List<String> warnings() throws IOException {
-        return Belongings.warnings(source.connection(), target.line(target.place(new byte[0], 0)).connection());
+        return UncopiedState.warnings(source.connection(), target.line(target.place(new byte[0], 0)).connection());
     }
 
     /** How many keys stay at the server because the cluster does not have their databases. */

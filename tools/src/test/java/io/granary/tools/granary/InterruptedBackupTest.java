@@ -37,7 +37,7 @@ class InterruptedBackupTest extends EmbeddedStories {
         tell(0, "CONFIG", "SET", "rdb-key-save-delay", "100000");
         Run run = interruptedAfter("/s", "backup", any, once);
         assertThat(run.out() + run.err()).containsPattern("\\(\\d+ %\\), .*/s")
-                .contains("interrupted; the same command takes the backup anew");
+                .contains("interrupted; the same command takes the backup again");
         tell(0, "CONFIG", "SET", "rdb-key-save-delay", "0");
         Run.expecting(0, "backup", any, once);
 

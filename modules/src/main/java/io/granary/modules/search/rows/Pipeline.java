@@ -128,7 +128,7 @@ final class Pipeline {
 
     private void requireDocuments() {
         if (!hasDocuments()) {
-            throw new CommandException("LOAD cannot stand behind GROUPBY");
+            throw new CommandException("LOAD cannot come after GROUPBY");
         }
     }
 

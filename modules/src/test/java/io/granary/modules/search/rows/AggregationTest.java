@@ -128,7 +128,7 @@ class AggregationTest {
         "GROUPBY 1 @colour ~ No such property `colour`",
         "GROUPBY 1 @kind REDUCE SUM 1 @x ~ Property is not present in document or pipeline: `x`",
         "GROUPBY 1 @kind SORTBY 1 @price ~ Property `price` not loaded nor in schema",
-        "GROUPBY 1 @kind LOAD 1 @name ~ LOAD cannot stand behind GROUPBY",
+        "GROUPBY 1 @kind LOAD 1 @name ~ LOAD cannot come after GROUPBY",
         "GROUPBY 1 @kind REDUCE COUNT 0 AS kind ~ Property `kind` specified more than once",
         "GROUPBY 0 REDUCE MEDIAN 1 @price ~ No such reducer: MEDIAN",
         "GROUPBY 0 REDUCE SUM 0 ~ `Bad arguments for SUM: `",

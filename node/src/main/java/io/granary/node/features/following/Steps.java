@@ -225,7 +225,7 @@ final class Steps {
         }
         int ofKeys = distributed ? router.slotOf(request, command) : numbers.homeSlot(first);
         if (ofKeys != slot) {
-            throw new StepException("ERR the keys of '" + command.fullName() + "' do not all lie in slot " + slot);
+            throw new StepException("ERR the keys of '" + command.fullName() + "' are not all in slot " + slot);
         }
     }
 

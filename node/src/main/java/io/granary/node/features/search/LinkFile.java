@@ -115,12 +115,12 @@ public final class LinkFile implements AutoCloseable {
         try {
             found = SavedLinks.read(disk.content(file));
             if (found == null) {
-                log.notice(file + " is damaged or comes from another version. The node finds the links of search indexes anew.");
+                log.notice(file + " is damaged or comes from another version. The node finds the links of search indexes again.");
             }
         } catch (NoSuchFileException _) {
             // the first start, or nothing was saved
         } catch (IOException failure) {
-            log.notice(file + " cannot be read: " + DiskReason.of(failure) + ". The node finds the links of search indexes anew.");
+            log.notice(file + " cannot be read: " + DiskReason.of(failure) + ". The node finds the links of search indexes again.");
         }
         synchronized (this) {
             saved = found;

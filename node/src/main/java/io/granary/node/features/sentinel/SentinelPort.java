@@ -60,7 +60,7 @@ public final class SentinelPort implements NodeFeature {
 
     private final Services node;
     private final Configuration configuration;
-    private final Whereabouts whereabouts;
+    private final PortDirectory directory;
     private final Failovers failovers;
     private final ProtectedMode protectedMode;
     private final Set<SentinelSession> sessions = new LinkedHashSet<>();
@@ -81,7 +81,7 @@ public final class SentinelPort implements NodeFeature {
     public SentinelPort(Services node, Configuration configuration) {
         this.node = node;
         this.configuration = configuration;
-        whereabouts = new Whereabouts(node.nodes(), configuration, node.clock(), node.log());
+        directory = new PortDirectory(node.nodes(), configuration, node.clock(), node.log());
         failovers = new Failovers(node.nodes(), node.clock(), node.log());
         protectedMode = new ProtectedMode(configuration, node.registry().users());
         ChangeListener listenAnew = this::listenAnew;
@@ -104,13 +104,13 @@ public final class SentinelPort implements NodeFeature {
         if (!call.keyspace().clustered() || call.session().standalone()) {
             throw Errors.err("This instance has cluster support disabled");
         }
-        whereabouts.tell(call.reply());
+        directory.tell(call.reply());
     }
 
     @Override
     public void report(ProblemReport report) {
         if (listening) {
-            whereabouts.report(report);
+            directory.report(report);
         }
     }
 
@@ -223,7 +223,7 @@ public final class SentinelPort implements NodeFeature {
     private void poll() {
         try {
             if (serving) {
-                whereabouts.refresh(view());
+                directory.refresh(view());
                 catchUp();
             }
         } catch (RuntimeException fault) {
@@ -233,7 +233,7 @@ public final class SentinelPort implements NodeFeature {
 
     /** Publishes what has changed. It runs before each request, so that no subscriber misses a move after a reply. */
     private Outlook catchUp() {
-        Outlook now = whereabouts.outlook(view());
+        Outlook now = directory.outlook(view());
         List<Announcements.Change> changes = announcements.next(now);
         if (now.servers().isEmpty()) {
             List.copyOf(sessions).forEach(SentinelSession::close);

@@ -14,12 +14,12 @@ import java.util.OptionalLong;
  *
  * @param freeBytes how much the cluster takes until its first primary nearly reaches {@code maxmemory}; empty without this limit
  */
-public record Room(long dataBytes, OptionalLong freeBytes) {
+public record MemoryEstimate(long dataBytes, OptionalLong freeBytes) {
 
     /** @param standaloneServer the server inside the cluster that gets the keys, counted from 1, or 0 for the cluster itself */
-    public static Room of(Upstream upstream, Survey cluster, int standaloneServer) {
+    public static MemoryEstimate of(Upstream upstream, Survey cluster, int standaloneServer) {
         long dataBytes = upstream.primaries().stream().map(UpstreamPrimary::info).mapToLong(MemoryLimit::dataBytes).sum();
-        return new Room(dataBytes, cluster.primaries().stream()
+        return new MemoryEstimate(dataBytes, cluster.primaries().stream()
                 .filter(node -> node.maxMemory() > 0 && Demand.share(node, standaloneServer) > 0)
                 .mapToLong(node -> (long) (MemoryLimit.freeBytes(node) / Demand.share(node, standaloneServer))).min());
     }

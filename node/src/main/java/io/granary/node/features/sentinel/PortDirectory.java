@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * for them in turn, about one each second. A node that is new or has come back is asked at once. Until it has answered, it is assumed to
  * have the ports of this node. Only the thread of the Sentinel calls this class, unless a method says otherwise.
  */
-final class Whereabouts {
+final class PortDirectory {
 
     private static final List<String> PORTS = List.of("standalone-port", "standalone-tls-port", "sentinel-port", "sentinel-tls-port");
 
@@ -52,7 +52,7 @@ final class Whereabouts {
         private volatile @Nullable Problem problem;
     }
 
-    Whereabouts(NodeConnector nodes, Configuration configuration, Clock clock, NodeLog log) {
+    PortDirectory(NodeConnector nodes, Configuration configuration, Clock clock, NodeLog log) {
         this.nodes = nodes;
         this.configuration = configuration;
         this.clock = clock;

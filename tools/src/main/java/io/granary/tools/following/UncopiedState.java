@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /** Names the users and the cached scripts of an old server. Neither {@code follow} nor {@code import} copies them. */
-public final class Belongings {
+public final class UncopiedState {
 
     /** Before Redis 7, the statistics have no subcommands. */
     private static final Pattern SCRIPTS = Pattern.compile("cmdstat_(evalsha|script:|script\\|load)");
 
-    private Belongings() {}
+    private UncopiedState() {}
 
     /** What the operator has to do about them. */
     public static List<String> warnings(Connection server, Connection target) throws IOException {
