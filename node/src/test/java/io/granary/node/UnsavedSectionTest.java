@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.config.BadValueException;
 import io.granary.node.config.Configuration;
-import io.granary.node.conformance.TestNode;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.kit.TestNode;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,9 +3,9 @@ package io.granary.node.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.EitherServer;
-import io.granary.node.conformance.LiveServer;
-import io.granary.node.conformance.LiveServer.Kind;
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.nio.file.Path;

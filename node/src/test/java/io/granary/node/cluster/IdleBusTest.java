@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LateClock;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.LateClock;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.system.Clock;
 import java.io.IOException;

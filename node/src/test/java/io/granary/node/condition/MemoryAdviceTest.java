@@ -2,7 +2,7 @@ package io.granary.node.condition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.TestNode;
+import io.granary.node.kit.TestNode;
 import io.granary.node.system.Machine;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;

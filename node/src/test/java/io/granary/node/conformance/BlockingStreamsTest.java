@@ -2,6 +2,7 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.kit.EitherServer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 

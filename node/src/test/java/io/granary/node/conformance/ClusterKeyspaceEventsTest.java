@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.transcript.Connection;
 import java.util.ArrayList;

@@ -2,6 +2,8 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.slots.command.CommandReference;
 import io.granary.slots.commands.CommandComparison;

@@ -2,6 +2,7 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.kit.EitherServer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

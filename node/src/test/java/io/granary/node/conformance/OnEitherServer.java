@@ -1,5 +1,6 @@
 package io.granary.node.conformance;
 
+import io.granary.node.kit.LiveServer;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;

@@ -3,6 +3,7 @@ package io.granary.node.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.granary.node.kit.LiveServer;
 import io.granary.persistence.rdb.Crc64;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.CommandLine;

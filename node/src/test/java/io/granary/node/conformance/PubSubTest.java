@@ -3,6 +3,8 @@ package io.granary.node.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.InfoText;
 import io.granary.slots.transcript.Connection;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,8 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.TestNode;
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;

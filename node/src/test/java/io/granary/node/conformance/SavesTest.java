@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.TestNode;
 import io.granary.node.process.Shutdown.Wish;
 import io.granary.resp.Frame;
 import io.granary.slots.tier.Programs;

@@ -2,6 +2,7 @@ package io.granary.node.conformance;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.granary.node.kit.LiveServer;
 import io.granary.slots.transcript.Shrinking;
 import java.util.ArrayList;
 import java.util.List;

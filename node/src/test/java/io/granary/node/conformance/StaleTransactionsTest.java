@@ -2,6 +2,8 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LiveServer;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** A node that becomes a replica without a link to its primary refuses transactions that were queued before. */

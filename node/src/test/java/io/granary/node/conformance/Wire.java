@@ -1,5 +1,6 @@
 package io.granary.node.conformance;
 
+import io.granary.node.kit.LiveServer;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.resp.FrameDecoder;
@@ -42,7 +43,7 @@ public final class Wire implements AutoCloseable {
     }
 
     /** A client that waits for a reply without a time limit. */
-    static Wire patient(int port) {
+    public static Wire patient(int port) {
         Wire wire = to(port);
         try {
             wire.socket.setSoTimeout(0);
@@ -52,12 +53,12 @@ public final class Wire implements AutoCloseable {
         return wire;
     }
 
-    static Wire to(InetAddress host, int port) {
+    public static Wire to(InetAddress host, int port) {
         return to(host, port, 0);
     }
 
     /** A client with a receive buffer of this size, as far as the operating system allows it. With 0, the system chooses the size. */
-    static Wire to(int port, int receiveBytes) {
+    public static Wire to(int port, int receiveBytes) {
         return to(InetAddress.getLoopbackAddress(), port, receiveBytes);
     }
 
@@ -180,7 +181,7 @@ public final class Wire implements AutoCloseable {
     }
 
     /** Closes the sending side of the connection. The server reads the end of the stream, and can still write. */
-    void sendNoMore() {
+    public void sendNoMore() {
         try {
             socket.shutdownOutput();
         } catch (IOException e) {
@@ -189,7 +190,7 @@ public final class Wire implements AutoCloseable {
     }
 
     /** Closes the connection with a reset. The client refuses everything that the server still sends. */
-    void reset() {
+    public void reset() {
         try {
             socket.setSoLinger(true, 0);
             socket.close();

@@ -2,6 +2,8 @@ package io.granary.node.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.TestNode;
 import io.granary.resp.RequestEncoder;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;

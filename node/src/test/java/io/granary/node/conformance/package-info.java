@@ -1,5 +1,5 @@
 /**
- * Tests of a running node from outside, through its port. They send the same requests to a real redis-server, and both must give the
- * same replies. No test here accesses the internals of a node.
+ * Tests that compare a node with another server: both get the same requests, and must give the same replies. A test of Granary alone belongs
+ * in the package of its subject.
  */
 package io.granary.node.conformance;

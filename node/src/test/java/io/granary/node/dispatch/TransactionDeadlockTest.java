@@ -2,8 +2,8 @@ package io.granary.node.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
+import io.granary.node.kit.TestNode;
 import io.granary.slots.Slot;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
-import io.granary.node.conformance.JedisClients;
+import io.granary.node.kit.JedisClients;
 import io.granary.node.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.granary.node.embedded;
 
-import io.granary.node.conformance.JedisClients;
+import io.granary.node.kit.JedisClients;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.SlotBitmap;
-import io.granary.node.conformance.JedisClients;
+import io.granary.node.kit.JedisClients;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.nio.file.Path;

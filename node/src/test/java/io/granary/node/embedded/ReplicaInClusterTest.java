@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeView;
-import io.granary.node.conformance.JedisClients;
+import io.granary.node.kit.JedisClients;
 import io.granary.node.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -14,8 +14,8 @@ import static io.granary.node.limits.Requests.words;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
+import io.granary.node.kit.TestNode;
 import io.granary.node.limits.LimitsPage.Row;
 import io.granary.resp.Frame;
 import java.io.UncheckedIOException;

@@ -2,7 +2,7 @@ package io.granary.node.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.TestNode;
+import io.granary.node.kit.TestNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

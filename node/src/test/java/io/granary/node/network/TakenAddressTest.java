@@ -3,10 +3,10 @@ package io.granary.node.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.StandalonePorts;
 import java.time.Duration;

@@ -7,8 +7,8 @@ import static io.granary.node.problem.Effect.NO_WRITES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
+import io.granary.node.kit.TestNode;
 import io.granary.node.system.Machine;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

@@ -2,8 +2,8 @@ package io.granary.node.problem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
+import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
 
 /** An event loop that hangs is reported by the others. */

@@ -2,10 +2,10 @@ package io.granary.node.replication;
 
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.kit.LiveServer.Kind;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;

@@ -3,7 +3,7 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LiveServer.Kind;
+import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.Frame;
 import java.nio.file.Path;
 import java.util.List;

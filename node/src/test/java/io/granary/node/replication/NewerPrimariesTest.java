@@ -4,7 +4,7 @@ import static io.granary.node.replication.ScriptedPrimary.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LiveServer.Kind;
+import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.Frame;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;

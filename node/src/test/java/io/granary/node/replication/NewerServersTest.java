@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.modules.DataCommands;
-import io.granary.node.conformance.EitherServer;
-import io.granary.node.conformance.LiveServer.Kind;
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.CommandLine;

@@ -3,8 +3,8 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LiveServer;
-import io.granary.node.conformance.TestNode;
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.TestNode;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;

@@ -2,9 +2,9 @@ package io.granary.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.EitherServer;
-import io.granary.node.conformance.LiveServer;
-import io.granary.node.conformance.LiveServer.Kind;
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;

@@ -3,8 +3,8 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.EitherServer;
-import io.granary.node.conformance.LiveServer.Kind;
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package io.granary.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.EitherServer;
-import io.granary.node.conformance.LiveServer.Kind;
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LiveServer.Kind;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 

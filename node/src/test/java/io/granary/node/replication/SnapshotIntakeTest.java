@@ -4,8 +4,8 @@ import static io.granary.node.replication.ScriptedPrimary.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.EitherServer;
-import io.granary.node.conformance.LiveServer.Kind;
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LiveServer.Kind;
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.rdb.RdbWriter;
 import java.io.ByteArrayOutputStream;

@@ -3,10 +3,10 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.EitherServer;
-import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.transcript.CommandLine;

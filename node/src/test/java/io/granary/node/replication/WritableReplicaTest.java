@@ -3,10 +3,10 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.EitherServer;
-import io.granary.node.conformance.LateClock;
-import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.Patience;
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LateClock;
+import io.granary.node.kit.LiveServer.Kind;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;

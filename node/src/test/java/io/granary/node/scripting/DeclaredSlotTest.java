@@ -3,10 +3,10 @@ package io.granary.node.scripting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.EitherServer;
-import io.granary.node.conformance.LiveServer;
-import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.Wire;
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.LiveServer.Kind;
 import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 

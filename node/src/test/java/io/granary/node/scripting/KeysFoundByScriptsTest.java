@@ -3,8 +3,8 @@ package io.granary.node.scripting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.Wire;
+import io.granary.node.kit.LiveServer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

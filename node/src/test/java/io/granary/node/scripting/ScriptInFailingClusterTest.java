@@ -2,8 +2,8 @@ package io.granary.node.scripting;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.Wire;
+import io.granary.node.kit.LiveServer;
 import io.granary.slots.Slot;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;

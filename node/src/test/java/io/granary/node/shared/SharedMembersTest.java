@@ -3,10 +3,10 @@ package io.granary.node.shared;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.JedisClients;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.kit.JedisClients;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.Slot;
 import java.io.IOException;

@@ -3,9 +3,9 @@ package io.granary.node.shared;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.JedisClients;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.JedisClients;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.granary.node.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.granary.node.conformance.EitherServer;
-import io.granary.node.conformance.LiveServer;
-import io.granary.node.conformance.LiveServer.Kind;
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.LiveServer.Kind;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.slots.transcript.CommandLine;
 import io.granary.slots.transcript.Connection;

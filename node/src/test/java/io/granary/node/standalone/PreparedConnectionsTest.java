@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.TestNode;
 import io.granary.node.network.PeerNetwork;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.JedisClients;
-import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.JedisClients;
+import io.granary.node.kit.TestNode;
 import io.granary.slots.tier.Programs;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisURI;

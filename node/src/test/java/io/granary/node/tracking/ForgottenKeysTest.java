@@ -2,8 +2,8 @@ package io.granary.node.tracking;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
+import io.granary.node.kit.TestNode;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 

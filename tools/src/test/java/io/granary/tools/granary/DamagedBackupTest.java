@@ -2,8 +2,8 @@ package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.SharedServer;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.kit.SharedServer;
 import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.nio.file.Files;

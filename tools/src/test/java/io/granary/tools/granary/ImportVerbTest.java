@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.OwnServer;
-import io.granary.node.conformance.SharedServer;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.OwnServer;
+import io.granary.node.kit.SharedServer;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.Programs;

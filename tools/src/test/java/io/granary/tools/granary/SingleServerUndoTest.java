@@ -2,7 +2,7 @@ package io.granary.tools.granary;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.TestNode;
+import io.granary.node.kit.TestNode;
 import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.RedisServer;
 import org.junit.jupiter.api.Tag;

@@ -2,8 +2,8 @@ package io.granary.node.features.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.TestNode;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;

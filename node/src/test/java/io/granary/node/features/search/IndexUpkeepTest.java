@@ -3,8 +3,8 @@ package io.granary.node.features.search;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.TestNode;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;

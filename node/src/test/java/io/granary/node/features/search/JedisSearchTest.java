@@ -2,8 +2,8 @@ package io.granary.node.features.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.JedisClients;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.kit.JedisClients;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.RedisClusterClient;

@@ -3,8 +3,8 @@ package io.granary.node.features.source;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
+import io.granary.node.kit.TestNode;
 import io.granary.node.system.Clock;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,9 +4,9 @@ import static io.granary.node.replication.replicas.Primaries.info;
 import static io.granary.node.replication.replicas.TestReplica.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.LiveServer;
-import io.granary.node.conformance.LiveServer.Kind;
 import io.granary.node.conformance.Patience;
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.LiveServer.Kind;
 import io.granary.slots.transcript.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;

@@ -6,12 +6,12 @@ import static io.granary.node.replication.replicas.Primaries.start;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.Patience;
-import io.granary.node.conformance.TestNode;
 import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.TestNode;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.slots.Slot;
 import io.granary.slots.transcript.CommandLine;

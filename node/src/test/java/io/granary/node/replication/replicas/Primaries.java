@@ -2,7 +2,7 @@ package io.granary.node.replication.replicas;
 
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LiveServer;
+import io.granary.node.kit.LiveServer;
 import io.granary.slots.transcript.Connection;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,8 +4,8 @@ import static io.granary.node.replication.replicas.Primaries.info;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.Patience;
+import io.granary.node.kit.LiveServer;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;

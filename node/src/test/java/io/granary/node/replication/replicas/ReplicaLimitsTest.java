@@ -6,9 +6,9 @@ import static io.granary.node.replication.replicas.TestReplica.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.LateClock;
 import io.granary.node.conformance.Patience;
-import io.granary.node.conformance.TestNode;
+import io.granary.node.kit.LateClock;
+import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class ReplicaLimitsTest {
 
     private static TestNode start(String... directives) {
-        return (TestNode) Primaries.start(io.granary.node.conformance.LiveServer.Kind.GRANARY, directives);
+        return (TestNode) Primaries.start(io.granary.node.kit.LiveServer.Kind.GRANARY, directives);
     }
 
     private static void write(Connection client, int mebibytes) {

@@ -3,8 +3,8 @@ package io.granary.node.replication.replicas;
 import static io.granary.node.replication.replicas.TestReplica.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.Wire;
+import io.granary.node.kit.LiveServer;
 import org.junit.jupiter.api.Test;
 
 /** A primary sends CLUSTER SETSLOT to its replicas before it runs the command itself. */

@@ -8,10 +8,10 @@ import static io.granary.node.replication.replicas.TestReplica.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.EitherServer;
-import io.granary.node.conformance.LiveServer;
 import io.granary.node.conformance.Patience;
-import io.granary.node.conformance.TestNode;
+import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.LiveServer;
+import io.granary.node.kit.TestNode;
 import io.granary.slots.transcript.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;

@@ -1,0 +1,47 @@
+package io.granary.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.conformance.Wire;
+import io.granary.node.kit.InfoText;
+import io.granary.node.kit.TestNode;
+import io.granary.slots.transcript.Connection;
+import io.netty.buffer.PooledByteBufAllocator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ClosedNodeTest {
+
+    @ParameterizedTest
+    @ValueSource(strings = {"no", "yes"})
+    void returnsItsBuffers(String clustered) {
+        TestNode node = TestNode.start("--cluster-enabled", clustered);
+        PooledByteBufAllocator buffers = (PooledByteBufAllocator) node.node().allocator();
+        try (node; Connection client = node.connect()) {
+            client.ask("PING");
+            assertThat(buffers.pinnedDirectMemory()).isPositive();
+        }
+        assertThat(buffers.pinnedDirectMemory()).isZero();
+    }
+
+    /** Scripts have a dispatcher of their own, which also serves blocked clients. */
+    @Test
+    void returnsTheBuffersOfRepliesToBlockedClients() {
+        TestNode node = TestNode.start();
+        PooledByteBufAllocator buffers = (PooledByteBufAllocator) node.node().allocator();
+        try (node; Connection producer = node.connect(); Wire consumer = Wire.to(node)) {
+            wake(consumer, producer, "RPUSH", "jobs", "job");
+            wake(consumer, producer, "EVAL", "return redis.call('RPUSH', KEYS[1], 'job')", "1", "jobs");
+        }
+        assertThat(buffers.pinnedDirectMemory()).isZero();
+    }
+
+    private static void wake(Wire consumer, Connection producer, String... push) {
+        consumer.request("BLPOP", "jobs", "0");
+        await().until(() -> InfoText.of(producer, "clients").number("blocked_clients") == 1);
+        producer.ask(push);
+        assertThat(consumer.reply()).isEqualTo("1) \"jobs\"\n2) \"job\"");
+    }
+}

@@ -1,0 +1,298 @@
+package io.granary.node.condition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.conformance.Wire;
+import io.granary.node.kit.InfoText;
+import io.granary.node.kit.Scrape;
+import io.granary.node.kit.TestNode;
+import io.granary.slots.transcript.Connection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Groups of keys share a node, but not their fate when memory is full. */
+@Timeout(300)
+class MemoryGroupsTest {
+
+    private static final String VALUE = "v".repeat(1_000);
+    private static final String FULL = "(error) OOM command not allowed when used memory > 'maxmemory'.";
+
+    /** A simple queue in the manner of BullMQ: an id, a hash for the job, and a list of waiting jobs, changed in one script. */
+    private static final String ADD_JOB = """
+            local id = redis.call('INCR', KEYS[1])
+            redis.call('HSET', KEYS[3] .. id, 'data', ARGV[1], 'attempts', 0)
+            redis.call('LPUSH', KEYS[2], id)
+            return id""";
+
+    private TestNode node;
+    private Wire client;
+
+    private void start(String... directives) {
+        node = TestNode.start(directives);
+        client = Wire.to(node);
+    }
+
+    @AfterEach
+    void stop() {
+        client.close();
+        node.close();
+    }
+
+    private Map<String, String> group(String name) {
+        try (Connection connection = node.connect()) {
+            return InfoText.of(connection, "memory").parts("memory_group_" + name);
+        }
+    }
+
+    private long number(String group, String figure) {
+        return Long.parseLong(group(group).get(figure));
+    }
+
+    private void awaitRegrouping() {
+        await().until(() -> client.ask("INFO", "memory").contains("memory_groups_changing:0"));
+    }
+
+    /** BullMQ and Sidekiq warn that jobs will get lost unless they read {@code noeviction}. */
+    @Test
+    void infoShowsThePolicyOfTheSelectedDatabase() {
+        start("--maxmemory-policy", "allkeys-lru", "--memory-group",
+                "pages pattern page:* policy allkeys-lfu ; jobs database 3 policy noeviction");
+        assertThat(client.ask("INFO", "memory")).contains("maxmemory_policy:allkeys-lru");
+        client.ask("SELECT", "3");
+        assertThat(client.ask("INFO", "memory")).contains("maxmemory_policy:noeviction");
+        assertThat(client.ask("CONFIG", "GET", "maxmemory-policy")).contains("allkeys-lru");
+    }
+
+    @Test
+    void aFullGroupRefusesItsWritesAndOnlyThem() {
+        start("--memory-group", "queue pattern q:* limit 100kb policy noeviction", "--io-threads", "2");
+        String reply = "OK";
+        int written = 0;
+        while (reply.equals("OK")) {
+            assertThat(written).isLessThan(200);
+            reply = client.ask("SET", "q:" + written, VALUE);
+            written++;
+        }
+        String full = FULL + " Memory group: queue";
+        assertThat(reply).isEqualTo(full);
+        assertThat(number("queue", "bytes")).isBetween(100L << 10, (100L << 10) + 2_000);
+        assertThat(client.ask("SET", "other", VALUE)).isEqualTo("OK");
+        assertThat(client.ask("MSET", "other", VALUE, "q:1", VALUE)).isEqualTo(full);
+        assertThat(client.ask("COPY", "q:1", "copy")).isEqualTo("(integer) 1");
+        assertThat(client.ask("COPY", "copy", "q:copy")).isEqualTo(full);
+        assertThat(client.ask("STRLEN", "q:1")).isEqualTo("(integer) 1000");
+        assertThat(client.ask("EVAL", "return redis.call('STRLEN', KEYS[1])", "1", "q:1")).isEqualTo("(integer) 1000");
+        assertThat(client.ask("EVAL", "return redis.call('SET', KEYS[1], 'x')", "1", "q:new")).startsWith(full);
+        client.ask("MULTI");
+        assertThat(client.ask("SET", "q:new", "x")).isEqualTo(full);
+        assertThat(client.ask("EXEC")).isEqualTo("(error) EXECABORT Transaction discarded because of previous errors.");
+        assertThat(number("queue", "refused")).isEqualTo(5);
+        assertThat(number("queue", "evicted")).isZero();
+        assertThat(client.ask("DEL", "q:1", "q:2")).isEqualTo("(integer) 2");
+        assertThat(client.ask("SET", "q:new", "x")).isEqualTo("OK");
+        client.ask("CONFIG", "RESETSTAT");
+        assertThat(number("queue", "refused")).isZero();
+    }
+
+    @Test
+    void aTransactionWritesToTheGroupsOfTheDatabasesThatItSelects() {
+        start("--databases", "3", "--memory-group", "queue database 1 limit 2kb policy noeviction");
+        client.ask("SELECT", "1");
+        while (client.ask("RPUSH", "full", VALUE).startsWith("(integer)")) {
+            assertThat(client.ask("LLEN", "full")).isNotEqualTo("(integer) 100");
+        }
+        client.ask("MULTI");
+        client.ask("SELECT", "2");
+        assertThat(client.ask("SET", "other", "x")).isEqualTo("QUEUED");
+        assertThat(client.ask("EXEC")).isEqualTo("1) OK\n2) OK");
+        client.ask("MULTI");
+        client.ask("SELECT", "1");
+        assertThat(client.ask("SET", "new", "x")).isEqualTo(FULL + " Memory group: queue");
+        assertThat(client.ask("EXEC")).startsWith("(error) EXECABORT");
+        assertThat(client.ask("EXISTS", "other", "new")).isEqualTo("(integer) 1");
+    }
+
+    @Test
+    void aGroupEvictsItsOwnKeysByItsOwnPolicy() {
+        start("--memory-group", "cache pattern c:* limit 200kb policy volatile-lru");
+        for (int i = 0; i < 500; i++) {
+            client.ask("SET", "other:" + i, VALUE, "EX", "1000");
+            assertThat(client.ask("SET", "c:" + i, VALUE, "EX", "1000")).isEqualTo("OK");
+        }
+        assertThat(number("default", "keys")).isEqualTo(500);
+        assertThat(number("cache", "bytes")).isLessThanOrEqualTo((200 << 10) + 2_000);
+        // the last SET leaves the group above its limit, and the node evicts a further key in the background
+        await().until(() -> number("cache", "bytes") <= 200 << 10);
+        await().untilAsserted(() -> assertThat(number("cache", "evicted")).isEqualTo(500 - number("cache", "keys")));
+        for (int i = 0; i < 500; i++) {
+            client.ask("PERSIST", "c:" + i);
+        }
+        String reply = "";
+        for (int i = 0; i < 10; i++) {
+            reply = client.ask("SET", "c:new" + i, VALUE);
+        }
+        assertThat(reply).isEqualTo(FULL + " Memory group: cache");
+    }
+
+    @Test
+    void eachGroupCountsAccessesAsItsPolicyNeeds() {
+        start("--maxmemory-policy", "allkeys-lru", "--lfu-decay-time", "0", "--memory-group", "cache pattern c:* policy allkeys-lfu");
+        client.ask("SET", "c:1", "x");
+        client.ask("SET", "other", "x");
+        for (int i = 0; i < 2_000; i++) {
+            client.ask("GET", "c:1");
+        }
+        int frequency = Integer.parseInt(client.ask("OBJECT", "FREQ", "c:1").replace("(integer) ", ""));
+        assertThat(frequency).isGreaterThan(5);
+        assertThat(client.ask("OBJECT", "IDLETIME", "c:1")).startsWith("(error) ERR An LFU maxmemory policy is selected");
+        assertThat(idleSeconds("other")).isLessThan(300);
+        assertThat(client.ask("DEBUG", "RELOAD")).isEqualTo("OK");
+        assertThat(client.ask("OBJECT", "FREQ", "c:1")).isEqualTo("(integer) " + frequency);
+        assertThat(idleSeconds("other")).isLessThan(300);
+    }
+
+    private int idleSeconds(String key) {
+        return Integer.parseInt(client.ask("OBJECT", "IDLETIME", key).replace("(integer) ", ""));
+    }
+
+    @Test
+    void aFullMemoryTakesNothingFromTheReserveOfAnotherGroup() {
+        start("--maxmemory", "4mb", "--maxmemory-policy", "allkeys-lru", "--memory-group", "queue pattern q:* reserve 1mb policy noeviction");
+        for (int i = 0; i < 6_000; i++) {
+            assertThat(client.ask("SET", "k" + i, VALUE)).isEqualTo("OK");
+        }
+        assertThat(number("default", "evicted")).isPositive();
+        assertThat(number("default", "bytes")).isLessThan(3 << 20);
+        client.ask("CONFIG", "SET", "maxmemory-policy", "noeviction");
+        await().until(() -> client.ask("SET", "k", VALUE).equals(FULL));
+        for (int i = 0; i < 900; i++) {
+            assertThat(client.ask("SET", "q:" + i, VALUE)).isEqualTo("OK");
+        }
+        assertThat(client.ask("SET", "k", VALUE)).isEqualTo(FULL);
+    }
+
+    @Test
+    void aCacheAtFullSpeedTakesNoJobFromAQueue() throws Exception {
+        start("--maxmemory", "20mb", "--maxmemory-policy", "allkeys-lru", "--io-threads", "2", "--databases", "2",
+                "--memory-group", "cache pattern cache:* policy allkeys-lru",
+                "--memory-group", "queue database 1 limit 8mb policy noeviction reserve 4mb");
+        AtomicBoolean over = new AtomicBoolean();
+        try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
+            List<Future<Integer>> caches = new ArrayList<>();
+            for (int thread = 0; thread < 2; thread++) {
+                String prefix = "cache:" + thread + ":";
+                caches.add(threads.submit(() -> fill(prefix, over)));
+            }
+            await().until(() -> number("cache", "evicted") > 0);
+            client.ask("SELECT", "1");
+            for (int i = 1; i <= 2_000; i++) {
+                assertThat(client.ask("EVAL", ADD_JOB, "3", "bull:mail:id", "bull:mail:wait", "bull:mail:", VALUE))
+                        .isEqualTo("(integer) " + i);
+            }
+            over.set(true);
+            for (Future<Integer> cache : caches) {
+                assertThat(cache.get()).isPositive();
+            }
+        } finally {
+            over.set(true);
+        }
+        assertThat(client.ask("LLEN", "bull:mail:wait")).isEqualTo("(integer) 2000");
+        assertThat(client.ask("DBSIZE")).isEqualTo("(integer) 2002");
+        assertThat(number("queue", "evicted")).isZero();
+        assertThat(number("queue", "refused")).isZero();
+    }
+
+    private int fill(String prefix, AtomicBoolean over) {
+        int written = 0;
+        try (Wire cache = Wire.to(node)) {
+            for (; !over.get(); written++) {
+                assertThat(cache.ask("SET", prefix + written, VALUE)).isEqualTo("OK");
+            }
+        }
+        return written;
+    }
+
+    @Test
+    void metricsHaveTheFiguresOfEachGroup() {
+        start("--memory-group", "cache pattern c:* limit 1mb");
+        client.ask("SET", "c:1", "x");
+        try (Connection connection = node.connect()) {
+            Scrape page = Scrape.of(Scrape.open(connection));
+            assertThat(page.value("granary_memory_group_keys{group=\"cache\"}")).isEqualTo(1);
+            assertThat(page.value("granary_memory_group_limit_bytes{group=\"cache\"}")).isEqualTo(1 << 20);
+            assertThat(page.value("granary_memory_group_keys{group=\"default\"}")).isZero();
+        }
+    }
+
+    @Test
+    void groupsChangeWhileKeysAreInPlace() {
+        start();
+        assertThat(client.ask("MEMORY", "GROUPS")).isEqualTo("(empty array)");
+        assertThat(client.ask("INFO", "memory")).doesNotContain("memory_group");
+        client.ask("DEBUG", "POPULATE", "5000", "a", "100");
+        client.ask("DEBUG", "POPULATE", "5000", "b", "100");
+        assertThat(client.ask("CONFIG", "SET", "memory-group", "first pattern a:* ; second pattern b:*")).isEqualTo("OK");
+        awaitRegrouping();
+        long bytes = number("first", "bytes");
+        assertThat(bytes).isGreaterThanOrEqualTo(5_000 * 100);
+        assertThat(number("first", "keys")).isEqualTo(5_000);
+        assertThat(number("default", "keys")).isZero();
+        assertThat(client.ask("CONFIG", "SET", "memory-group", "first remove")).isEqualTo("OK");
+        awaitRegrouping();
+        assertThat(number("default", "bytes")).isEqualTo(bytes);
+        assertThat(client.ask("MEMORY", "GROUPS")).contains("\"second\"", "\"default\"").doesNotContain("\"first\"");
+        assertThat(client.ask("CONFIG", "SET", "memory-group", "second limit 100kb policy allkeys-random")).isEqualTo("OK");
+        await().until(() -> number("second", "bytes") <= 100 << 10);
+        assertThat(number("default", "keys")).isEqualTo(5_000);
+        assertThat(client.ask("CONFIG", "SET", "memory-group", "")).isEqualTo("OK");
+        assertThat(client.ask("MEMORY", "GROUPS")).isEqualTo("(empty array)");
+    }
+
+    @Test
+    void keysThatChangeTheirDatabaseChangeTheirGroup() {
+        start("--databases", "3", "--memory-group", "queue database 1");
+        client.ask("SET", "a", VALUE);
+        client.ask("SET", "b", VALUE);
+        assertThat(client.ask("MOVE", "a", "1")).isEqualTo("(integer) 1");
+        assertThat(number("queue", "keys")).isEqualTo(1);
+        client.ask("SWAPDB", "0", "1");
+        client.ask("SWAPDB", "1", "2");
+        awaitRegrouping();
+        assertThat(number("queue", "keys")).isZero();
+        client.ask("FLUSHALL");
+        await().until(() -> number("default", "keys") == 0 && number("default", "bytes") == 0);
+    }
+
+    @Test
+    void replicasAndLoadedFilesHaveTheSameGroups() {
+        start("--memory-group", "cache pattern c:* limit 1mb policy allkeys-lru");
+        for (int i = 0; i < 100; i++) {
+            client.ask("SET", "c:" + i, VALUE);
+            client.ask("SET", "d:" + i, VALUE);
+        }
+        long bytes = number("cache", "bytes");
+        client.ask("DEBUG", "RELOAD");
+        await().until(() -> number("cache", "bytes") == bytes && number("default", "keys") == 100);
+        client.ask("CONFIG", "SET", "repl-diskless-sync-delay", "0");
+        TestNode primary = node;
+        try (TestNode replica = TestNode.start(
+                "--memory-group", "cache pattern c:* limit 10kb policy allkeys-lru", "--replicaof", "127.0.0.1 " + primary.port())) {
+            node = replica;
+            await().until(() -> number("cache", "keys") == 100 && number("default", "keys") == 100);
+            client.ask("SET", "c:more", VALUE);
+            await().until(() -> number("cache", "keys") == 101);
+            assertThat(number("cache", "evicted")).isZero();
+        } finally {
+            node = primary;
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package io.granary.node.features.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.conformance.Wire;
+import io.granary.node.kit.TestNode;
+import io.granary.slots.transcript.Connection;
+import org.junit.jupiter.api.Test;
+
+/** FT.AGGREGATE runs in steps. */
+class LongAggregationTest {
+
+    private static final int DOCUMENTS = 5000;
+
+    /** It takes much longer than a document, so the whole request takes a while. */
+    private static final String LONG_CONDITION = "@n>=0" + "&&1==1".repeat(2000);
+
+    private static void load(Connection client) {
+        client.ask("FT.CREATE", "numbers", "SCHEMA", "n", "NUMERIC", "SORTABLE");
+        for (int i = 0; i < DOCUMENTS; i++) {
+            client.ask("HSET", "number:" + i, "n", "" + i);
+        }
+    }
+
+    @Test
+    void otherClientsOfTheEventLoopAreServedMeanwhile() {
+        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect(); Wire searching = Wire.to(node);
+                Wire meanwhile = Wire.to(node)) {
+            load(other);
+            meanwhile.ask("PING");
+            searching.ask("PING");
+
+            node.whileOccupied(() -> {
+                searching.request("SET", "begun", "1");
+                searching.request("FT.AGGREGATE", "numbers", "*", "FILTER", LONG_CONDITION, "GROUPBY", "0", "REDUCE", "COUNT", "0", "AS", "all");
+                searching.request("GET", "begun");
+                meanwhile.request("SET", "begun", "2");
+            });
+
+            assertThat(searching.reply()).isEqualTo("OK");
+            assertThat(searching.reply()).isEqualTo("1) (integer) 1\n2) 1) \"all\"\n   2) \"" + DOCUMENTS + "\"");
+            assertThat(searching.reply()).as("a request that ran behind the aggregation").isEqualTo("\"2\"");
+        }
+    }
+
+    @Test
+    void transactionsAndScriptsRunItInOneStep() {
+        try (TestNode node = TestNode.start(); Connection loader = node.connect(); Wire client = Wire.to(node)) {
+            load(loader);
+            client.ask("MULTI");
+            client.ask("FT.AGGREGATE", "numbers", "*", "GROUPBY", "0", "REDUCE", "MAX", "1", "@n", "AS", "most");
+            client.ask("HSET", "number:0", "n", "9999");
+            assertThat(client.ask("EXEC"))
+                    .isEqualTo("1) 1) (integer) 1\n   2) 1) \"most\"\n      2) \"" + (DOCUMENTS - 1) + "\"\n2) (integer) 0");
+            assertThat(client.ask("EVAL", "return redis.call('FT.AGGREGATE', 'numbers', '*', 'SORTBY', 2, '@n', 'DESC', 'MAX', 1)[2]", "0"))
+                    .isEqualTo("1) \"n\"\n2) \"9999\"");
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package io.granary.node.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.conformance.Wire;
+import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.TestNode;
+import io.granary.slots.tier.Programs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three Redis Sentinel processes monitor a Granary primary and its replica. */
+@Tag("system")
+class SentinelTest {
+
+    private static final int SENTINELS = 3;
+    private static final Duration PATIENCE = Duration.ofSeconds(45);
+
+    private final List<Process> sentinels = new ArrayList<>();
+    private final List<Integer> ports = new ArrayList<>();
+    private final List<TestNode> nodes = new ArrayList<>();
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path folder;
+
+    @AfterEach
+    void stop() {
+        sentinels.forEach(Process::destroy);
+        sentinels.forEach(sentinel -> sentinel.onExit().join());
+        nodes.forEach(TestNode::close);
+    }
+
+    private TestNode start(String... directives) {
+        TestNode node = TestNode.start(directives);
+        nodes.add(node);
+        return node;
+    }
+
+    private static String info(TestNode node) {
+        try (Wire client = Wire.to(node)) {
+            return client.request("INFO", "replication").frame().text();
+        }
+    }
+
+    private void startSentinel(int primaryPort) throws IOException {
+        int port = NodePorts.next();
+        Path file = folder.resolve("sentinel-" + port + ".conf");
+        Files.writeString(file, """
+                port %d
+                bind 127.0.0.1
+                dir %s
+                sentinel monitor granary 127.0.0.1 %d 2
+                sentinel down-after-milliseconds granary 60000
+                sentinel failover-timeout granary 5000
+                """.formatted(port, folder, primaryPort));
+        sentinels.add(new ProcessBuilder(Programs.find("redis-server").toString(), file.toString(), "--sentinel")
+                .redirectErrorStream(true).redirectOutput(folder.resolve("log-" + port).toFile()).start());
+        ports.add(port);
+    }
+
+    /** The reply of a sentinel or a node. */
+    private static String ask(int port, String... request) {
+        try (Wire client = Wire.to(port)) {
+            return client.ask(request);
+        }
+    }
+
+    /** Whether a sentinel knows the replica and both of the other sentinels. */
+    private static boolean knowsAll(int port) {
+        String primary = ask(port, "SENTINEL", "MASTER", "granary");
+        return primary.replaceAll("\\s*\\d+\\) ", " ").contains("\"num-slaves\" \"1\" \"num-other-sentinels\" \"2\"");
+    }
+
+    @Test
+    void sentinelsFindEachOtherAndFailOver() throws IOException {
+        TestNode primary = start("--repl-diskless-sync-delay", "0");
+        TestNode replica = start("--replicaof", "127.0.0.1 " + primary.port());
+        await().atMost(PATIENCE).until(() -> info(replica).contains("master_link_status:up"));
+        for (int i = 0; i < SENTINELS; i++) {
+            startSentinel(primary.port());
+        }
+        await().atMost(PATIENCE).ignoreExceptions().until(() -> ports.stream().allMatch(SentinelTest::knowsAll));
+        try (Wire client = Wire.to(primary)) {
+            client.ask("SET", "key", "value");
+            assertThat(client.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
+        }
+        nodes.remove(primary);
+        primary.close();
+        // only now, so that a slow primary is not taken for a dead one
+        ports.forEach(port -> assertThat(ask(port, "SENTINEL", "SET", "granary", "down-after-milliseconds", "500")).isEqualTo("OK"));
+        String promoted = "1) \"127.0.0.1\"\n2) \"" + replica.port() + "\"";
+        await().atMost(PATIENCE).until(() -> ports.stream().allMatch(
+                port -> ask(port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "granary").equals(promoted)));
+        assertThat(info(replica)).contains("role:master");
+        assertThat(ask(replica.port(), "GET", "key")).isEqualTo("\"value\"");
+        assertThat(ask(replica.port(), "SET", "key", "later")).isEqualTo("OK");
+    }
+}

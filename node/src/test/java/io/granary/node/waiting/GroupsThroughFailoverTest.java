@@ -1,0 +1,217 @@
+package io.granary.node.waiting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.gossip.NodeId;
+import io.granary.node.conformance.Wire;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.ClusterClient;
+import io.granary.node.simulation.Simulated;
+import io.granary.resp.Frame;
+import io.granary.slots.Slot;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+
+/** Eight consumers of a group read some streams. Meanwhile slots move, one consumer fails, and a primary fails. */
+class GroupsThroughFailoverTest {
+
+    private static final int STREAMS = 4;
+    private static final int CONSUMERS = 8;
+    private static final int PRODUCERS = 4;
+    private static final long REST_NANOS = 2_000_000;
+    private static final int ENTRIES = 300;
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    /** As with Redis, the replica may lack an XACK that came so shortly before the failure of its primary. */
+    private static final long UNREPLICATED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final List<ClusterClient> clients = new ArrayList<>();
+    private final List<Thread> threads = new ArrayList<>();
+
+    /** The entries that must be delivered, each with its stream: a replica has them, or they were added when no replica was left. */
+    private final Map<String, String> due = new ConcurrentHashMap<>();
+
+    /** The times at which each entry was acknowledged. */
+    private final Map<String, Queue<Long>> acknowledged = new ConcurrentHashMap<>();
+
+    /** The entries that the failing consumer has received. */
+    private final Collection<String> lost = new ConcurrentLinkedQueue<>();
+
+    private volatile boolean producing = true;
+    private volatile boolean failedOver;
+
+    private void start(EmbeddedCluster cluster, Consumer<ClusterClient> work) {
+        ClusterClient client = new ClusterClient(cluster);
+        clients.add(client);
+        threads.add(Thread.ofVirtual().start(() -> work.accept(client)));
+    }
+
+    private static String stream(int number) {
+        return "stream:" + number % STREAMS;
+    }
+
+    private static int slot(String stream) {
+        return Slot.of(stream.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    // -- clients
+
+    private void produce(ClusterClient client, int producer) {
+        for (int i = 0; producing; i++) {
+            String stream = stream(i + producer);
+            String entry = producer + ":" + i;
+            boolean withoutReplica = failedOver;
+            if (client.ask("XADD", stream, "*", "entry", entry) != null) {
+                Frame replicas = client.ask("WAIT", "1", "200");
+                if (withoutReplica || replicas instanceof Frame.IntegerFrame count && count.value() > 0) {
+                    due.put(entry, stream);
+                }
+            }
+            LockSupport.parkNanos(REST_NANOS);
+        }
+    }
+
+    private void consume(ClusterClient client, int consumer) {
+        String stream = stream(consumer);
+        String name = "consumer:" + consumer;
+        while (!client.isClosed()) {
+            Frame read = client.ask("XREADGROUP", "GROUP", "group", name, "COUNT", "10", "BLOCK", "50", "STREAMS", stream, ">");
+            if (read instanceof Frame.Array streams) {
+                acknowledge(client, stream, streams.items().getFirst().items().get(1));
+            }
+            Frame claimed = client.ask("XAUTOCLAIM", stream, "group", name, "1000", "0");
+            if (claimed != null) {
+                acknowledge(client, stream, claimed.items().get(1));
+            }
+        }
+    }
+
+    private void acknowledge(ClusterClient client, String stream, Frame entries) {
+        for (Frame entry : entries.items()) {
+            Frame reply = client.ask("XACK", stream, "group", entry.items().getFirst().text());
+            // Without a reply, the entry may be acknowledged, or it will be delivered again.
+            if (!(reply instanceof Frame.IntegerFrame count) || count.value() == 1) {
+                acknowledged.computeIfAbsent(value(entry), _ -> new ConcurrentLinkedQueue<>()).add(System.nanoTime());
+            }
+        }
+    }
+
+    private static String value(Frame entry) {
+        return entry.items().get(1).items().get(1).text();
+    }
+
+    /** Reads entries without acknowledging them, and then disconnects. */
+    private void die(ClusterClient client) {
+        while (lost.size() < 20 && !client.isClosed()) {
+            Frame read = client.ask("XREADGROUP", "GROUP", "group", "dying", "COUNT", "5", "BLOCK", "50", "STREAMS", stream(0), ">");
+            if (read instanceof Frame.Array streams) {
+                streams.items().getFirst().items().get(1).items().forEach(entry -> lost.add(value(entry)));
+            }
+        }
+        client.close();
+    }
+
+    // -- the cluster
+
+    /** Waits for a running primary with this ID, or with a different ID if {@code other}. */
+    private static EmbeddedNode running(EmbeddedCluster cluster, @Nullable NodeId id, boolean other) {
+        return await().atMost(PATIENCE).until(
+                () -> cluster.nodes().stream().filter(EmbeddedNode::isRunning).filter(node -> node.view().myself().isPrimary())
+                        .filter(node -> node.id().equals(id) != other).findFirst(), Optional::isPresent).orElseThrow();
+    }
+
+    /** Moves the slot of a stream from its primary to another one. */
+    private void moveSlot(EmbeddedCluster cluster) {
+        int slot = slot(stream(ThreadLocalRandom.current().nextInt(STREAMS)));
+        EmbeddedNode any = running(cluster, null, true);
+        NodeId source = any.view().owner(slot).id();
+        NodeId target = running(cluster, source, true).id();
+        String text = Integer.toString(slot);
+        try (Wire operator = Wire.to(running(cluster, source, false).port())) {
+            assertThat(operator.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", text, text, "NODE", target.hex())).isEqualTo("OK");
+        }
+        await().atMost(PATIENCE).until(() -> any.view().owner(slot).id().equals(target));
+    }
+
+    @Simulated
+    @Tag("soak")
+    void eachEntryIsAcknowledgedOnceOrDeliveredAgain() throws InterruptedException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "3000")) {
+            try (ClusterClient admin = new ClusterClient(cluster)) {
+                for (int i = 0; i < STREAMS; i++) {
+                    assertThat(admin.ask("XGROUP", "CREATE", stream(i), "group", "0", "MKSTREAM")).isNotNull();
+                }
+            }
+            for (int i = 0; i < PRODUCERS; i++) {
+                int producer = i;
+                start(cluster, client -> produce(client, producer));
+            }
+            start(cluster, this::die);
+            for (int i = 1; i < CONSUMERS; i++) {
+                int consumer = i;
+                start(cluster, client -> consume(client, consumer));
+            }
+            moveSlot(cluster);
+            moveSlot(cluster);
+            awaitAcknowledged(ENTRIES);
+
+            EmbeddedNode victim = running(cluster, cluster.node(5).view().owner(slot(stream(0))).id(), false);
+            NodeId victimId = victim.id();
+            List<String> ofVictim = due.values().stream().distinct()
+                    .filter(stream -> victim.view().owner(slot(stream)).id().equals(victimId)).toList();
+            long diedNanos = System.nanoTime();
+            victim.stop();
+            long goneNanos = System.nanoTime();
+            EmbeddedNode witness = running(cluster, null, true);
+            await().atMost(PATIENCE).until(() -> witness.view().ok()
+                    && ofVictim.stream().noneMatch(stream -> witness.view().owner(slot(stream)).id().equals(victimId)));
+            failedOver = true;
+            moveSlot(cluster);
+            awaitAcknowledged(acknowledged.size() + ENTRIES);
+            producing = false;
+
+            await().atMost(PATIENCE).untilAsserted(() -> assertThat(due.keySet()).isSubsetOf(acknowledged.keySet()));
+            assertThat(lost).isNotEmpty();
+            assertThat(acknowledgedAgain(Set.copyOf(ofVictim), diedNanos, goneNanos)).isEmpty();
+            clients.forEach(ClusterClient::close);
+            for (Thread thread : threads) {
+                assertThat(thread.join(PATIENCE)).isTrue();
+            }
+        }
+    }
+
+    private void awaitAcknowledged(int entries) {
+        await().atMost(PATIENCE).until(() -> acknowledged.size() >= entries);
+    }
+
+    /** The entries that were acknowledged twice, except those whose first XACK may have been lost with the primary. */
+    private List<String> acknowledgedAgain(Set<String> ofVictim, long diedNanos, long goneNanos) {
+        List<String> again = new ArrayList<>();
+        acknowledged.forEach((entry, times) -> {
+            long first = times.stream().min(Long::compare).orElseThrow();
+            boolean mayBeLost = ofVictim.contains(due.getOrDefault(entry, "")) && first > diedNanos - UNREPLICATED_NANOS
+                    && first < goneNanos + UNREPLICATED_NANOS;
+            if (times.size() > 1 && due.containsKey(entry) && !mayBeLost) {
+                again.add(entry + " " + times.size() + " times");
+            }
+        });
+        return again;
+    }
+}
