@@ -1,10 +1,10 @@
 package io.granary.tools.cluster;
 
-import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.Finding.Urgency;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -41,7 +40,7 @@ public final class Checkup {
      * @param replicasLeast how many replicas every primary must have
      */
     public static List<Finding> all(Survey survey, int replicasLeast) {
-        Checkup checkup = run(survey, replicasLeast, _ -> true);
+        Checkup checkup = run(survey, replicasLeast);
         checkup.backup();
         checkup.findings.addAll(new ClusterPromise(survey).findings());
         checkup.builds(survey.members().answering().stream().filter(NodeReport::isGranary).toList());
@@ -50,10 +49,11 @@ public final class Checkup {
 
     /** Only the findings about members, slots and links, on which the verbs that change a cluster depend. */
     public static List<Finding> of(Survey survey, int replicasLeast) {
-        return List.copyOf(run(survey, replicasLeast, finding -> OF_STRUCTURE.contains(finding.kind())).findings);
+        return run(survey, replicasLeast).findings.stream()
+                .filter(finding -> finding.source() == null || OF_STRUCTURE.contains(finding.kind())).toList();
     }
 
-    private static Checkup run(Survey survey, int replicasLeast, Predicate<Finding> reported) {
+    private static Checkup run(Survey survey, int replicasLeast) {
         List<NodeReport> members = survey.members().answering();
         Checkup checkup = new Checkup(members.isEmpty() ? survey : survey.members());
         if (!members.isEmpty()) {
@@ -62,12 +62,11 @@ public final class Checkup {
         }
         checkup.refusals();
         checkup.nodesDown();
-        NodeFindings.in(checkup.survey, checkup.availability).stream().filter(reported).forEach(checkup.findings::add);
+        checkup.findings.addAll(NodeFindings.in(checkup.survey, checkup.availability));
         if (!survey.isLocked()) {
             checkup.coverage();
         }
         checkup.views();
-        checkup.acquaintance();
         checkup.epochs();
         checkup.replicas(replicasLeast);
         return checkup;
@@ -79,9 +78,8 @@ public final class Checkup {
 
     /** The nodes that run, but do not tell their state. Mostly all of them have the same reason. */
     private void refusals() {
-        Map<String, List<NodeReport>> refusing = new LinkedHashMap<>();
-        survey.reports().stream().filter(node -> node.refused() || node.locksOut())
-                .forEach(node -> refusing.computeIfAbsent(String.valueOf(node.problem()), _ -> new ArrayList<>()).add(node));
+        Map<String, List<NodeReport>> refusing = survey.reports().stream().filter(node -> node.refused() || node.locksOut())
+                .collect(Collectors.groupingBy(node -> String.valueOf(node.problem()), LinkedHashMap::new, Collectors.toList()));
         refusing.forEach((problem, nodes) -> {
             NodeReport first = nodes.getFirst();
             String verb = nodes.size() == 1 ? " refuses" : " and " + Phrases.count(nodes.size() - 1, "other node", "other nodes") + " refuse";
@@ -113,29 +111,20 @@ public final class Checkup {
 
     /** The owner of a slot is the node that claims it. If several nodes claim it, the one with the highest config epoch is the owner. */
     private void views() {
-        String[] owners = new String[Slot.COUNT];
-        survey.primaries().stream().sorted((a, b) -> Long.compare(a.self().configEpoch(), b.self().configEpoch()))
-                .forEach(primary -> primary.slots().forEach(slot -> owners[slot] = primary.id()));
-        for (NodeReport witness : witnesses()) {
-            String[] seen = new String[Slot.COUNT];
-            witness.known().forEach(entry -> SlotSet.of(entry.slots()).forEach(slot -> seen[slot] = entry.id()));
-            SlotSet different = SlotSet.ALL.filter(slot -> owners[slot] != null && !owners[slot].equals(seen[slot]));
-            if (!different.isEmpty()) {
-                findings.add(Finding.of(Kind.VIEW_DIFFERS, witness,
-                        witness.address() + " sees other owners of " + slots(different), different));
-            }
+        Map<String, SlotSet> owned = new HashMap<>();
+        for (NodeReport primary : survey.primaries().stream().sorted(Comparator.comparingLong(node -> node.self().configEpoch())).toList()) {
+            owned.replaceAll((_, slots) -> slots.minus(primary.slots()));
+            owned.put(primary.id(), primary.slots());
         }
-    }
-
-    /** The nodes that have told their view of the cluster. */
-    private List<NodeReport> witnesses() {
-        return survey.answering().stream().filter(node -> !node.known().isEmpty()).toList();
-    }
-
-    private void acquaintance() {
-        for (NodeReport witness : witnesses()) {
-            Set<String> known = witness.known().stream().filter(entry -> !entry.inHandshake()).map(NodeEntry::id).collect(Collectors.toSet());
-            survey.answering().stream().filter(node -> !known.contains(node.id()))
+        for (NodeReport witness : survey.answering().stream().filter(node -> !node.known().isEmpty()).toList()) {
+            Map<String, SlotSet> seen = witness.known().stream().filter(entry -> !entry.inHandshake())
+                    .collect(Collectors.toMap(NodeEntry::id, entry -> SlotSet.of(entry.slots()), SlotSet::plus));
+            SlotSet different = owned.entrySet().stream().map(owner -> owner.getValue().minus(seen.getOrDefault(owner.getKey(), SlotSet.EMPTY)))
+                    .reduce(SlotSet.EMPTY, SlotSet::plus);
+            if (!different.isEmpty()) {
+                findings.add(Finding.of(Kind.VIEW_DIFFERS, witness, witness.address() + " sees other owners of " + slots(different), different));
+            }
+            survey.answering().stream().filter(node -> !seen.containsKey(node.id()))
                     .forEach(node -> add(Kind.NODE_UNKNOWN, witness, witness.address() + " does not know " + node.address()));
         }
     }
