@@ -6,11 +6,12 @@ import io.granary.tools.dashboard.NodePicture.State;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.Iterator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongFunction;
 
 /**
@@ -32,8 +33,18 @@ final class Timeline {
     /** How much an event matters; also its class on the page. */
     private enum Weight { BAD, GOOD, CHANGE }
 
-    /** @param key equal for events that become one, whose counts are added up */
-    private record Event(long at, Weight weight, String key, long count, LongFunction<String> text) {}
+    /**
+     * @param key equal for events that become one, whose counts are added up
+     * @param nodes the nodes of an event that counts nodes; else empty
+     */
+    private record Event(long at, Weight weight, String key, long count, Set<String> nodes, LongFunction<String> text) {
+
+        Event after(Event earlier) {
+            Set<String> all = new HashSet<>(earlier.nodes);
+            all.addAll(nodes);
+            return new Event(at, weight, key, all.isEmpty() ? earlier.count + count : all.size(), all, text);
+        }
+    }
 
     /** An event for the page. */
     record Entry(long at, String weight, String text) {}
@@ -87,12 +98,12 @@ final class Timeline {
         }
         if (then != State.REFUSES && now == State.REFUSES) {
             add(Weight.BAD, name + " refuses this tool: " + node.now().problem());
-        } else if ((then == State.DOWN || then == State.REFUSES) && now != State.DOWN) {
+        }
+        if ((then == State.DOWN || then == State.REFUSES) && now != State.DOWN && now != State.REFUSES) {
             add(Weight.GOOD, name + " answers again");
         }
         if (then != State.CLUSTER_DOWN && now == State.CLUSTER_DOWN) {
-            add(Weight.BAD, "cluster down", 1,
-                    nodes -> (nodes == 1 ? name + " calls" : nodes + " nodes call") + " the cluster down");
+            addNode(Weight.BAD, "cluster down", name, nodes -> (nodes == 1 ? name + " calls" : nodes + " nodes call") + " the cluster down");
         }
     }
 
@@ -119,7 +130,7 @@ final class Timeline {
         long syncs = now.count("sync_full") - then.count("sync_full");
         if (syncs > 0) {
             add(Weight.CHANGE, "sync " + name, syncs, count ->
-                    name + " has sent all its data to " + (count == 1 ? "a replica" : count + " replicas") + " (full sync)");
+                    name + " has sent all its data to a replica " + (count == 1 ? "" : count + " times ") + "(full sync)");
         }
         for (String code : FAILED_WRITES) {
             long failed = errors(now, code) - errors(then, code);
@@ -153,7 +164,7 @@ final class Timeline {
             if (old != null && !old.equals(value) && !NO_CHANGE.contains(directive)) {
                 String change = directive
                         + (isSecret(directive) ? " was changed" : " is " + shown(value) + " now, was " + shown(old));
-                add(Weight.CHANGE, change, 1, nodes -> (nodes == 1 ? name : nodes + " nodes") + ": " + change);
+                addNode(Weight.CHANGE, change, name, nodes -> (nodes == 1 ? name : nodes + " nodes") + ": " + change);
             }
         });
     }
@@ -196,19 +207,18 @@ final class Timeline {
     }
 
     private void add(Weight weight, String key, long count, LongFunction<String> text) {
-        long all = count;
-        for (Iterator<Event> earlier = events.iterator(); earlier.hasNext();) {
-            Event event = earlier.next();
-            if (nowMs - event.at() > ONE_EVENT_MS) {
-                break;
-            }
-            if (Objects.equals(event.key(), key)) {
-                all += event.count();
-                earlier.remove();
-                break;
-            }
-        }
-        events.addFirst(new Event(nowMs, weight, key, all, text));
+        add(new Event(nowMs, weight, key, count, Set.of(), text));
+    }
+
+    private void addNode(Weight weight, String key, String node, LongFunction<String> text) {
+        add(new Event(nowMs, weight, key, 1, Set.of(node), text));
+    }
+
+    private void add(Event event) {
+        Optional<Event> earlier = events.stream().takeWhile(each -> nowMs - each.at() <= ONE_EVENT_MS)
+                .filter(each -> each.key().equals(event.key())).findFirst();
+        earlier.ifPresent(events::remove);
+        events.addFirst(earlier.map(event::after).orElse(event));
         while (events.size() > EVENTS_KEPT) {
             events.removeLast();
         }

@@ -99,6 +99,29 @@ class TimelineTest {
     }
 
     @Test
+    void aNodeThatChangesTwiceCountsOnce() {
+        Node small = new Node(A, "", "0-99", "", null, "maxmemory", "1");
+        Node large = new Node(A, "", "0-99", "", null, "maxmemory", "2");
+        Node other = new Node(B, "", "100-16383", "", null, "maxmemory", "1");
+        assertThat(events(picture(small, other), picture(large, other), picture(small, other), picture(large, other),
+                picture(large, new Node(B, "", "100-16383", "", null, "maxmemory", "2"))))
+                .containsExactly("127.0.0.1:7000: maxmemory is 1 now, was 2", "2 nodes: maxmemory is 2 now, was 1");
+    }
+
+    @Test
+    void fullSyncsAreCountedWithoutAGuessAboutTheReplicas() {
+        assertThat(events(picture(new Node(A, "", "0-16383", "sync_full:0", null)), picture(new Node(A, "", "0-16383", "sync_full:2", null))))
+                .containsExactly("127.0.0.1:7000 has sent all its data to a replica 2 times (full sync)");
+    }
+
+    @Test
+    void aNodeThatStillRefusesTheToolDoesNotAnswerAgain() {
+        Node refusing = new Node(A, "", "0-16383", "", "WRONGPASS no");
+        assertThat(events(picture(node(A, "", "0-16383")), picture(refusing), picture(refusing)))
+                .containsExactly("127.0.0.1:7000 refuses this tool: WRONGPASS no");
+    }
+
+    @Test
     void aRestartAndNodesThatComeAndGoAreEvents() {
         assertThat(events(
                 picture(node(A, "", "0-16383"), node(B, A, "")),
