@@ -70,6 +70,19 @@ final class ClientEviction {
         return evicts(session, bytes, log);
     }
 
+    /**
+     * Whether a client has to go because its buffers have grown in a burst. {@link #evict} would come too late: an event loop closes no
+     * connection for another thread while it reads from its own. The caller closes the connection.
+     */
+    boolean evictsInBurst(ClientSession session, NodeLog log) {
+        long grown = process.isLimited() && !stays(session) ? session.input().growthOfBuffers() : 0;
+        if (grown <= 0 || !process.refusesGrowth(grown)) {
+            return false;
+        }
+        tellOfProcess(session, session.bufferBytes(), log);
+        return true;
+    }
+
     /** Closes connections until the others keep to the limit, and fit into the process. From any thread. */
     void evict(Collection<ClientSession> sessions, NodeLog log) {
         long configured = bytesMax();

@@ -331,6 +331,13 @@ public final class ClientRegistry {
         limits.eviction().evict(sessions.values(), log);
     }
 
+    /** Closes a client that has run requests or received bytes, if the process has no memory for the rest. On its event loop. */
+    void checkBuffers(ClientSession session) {
+        if (limits.eviction().evictsInBurst(session, log)) {
+            session.close();
+        }
+    }
+
     /** Closes clients that have exceeded their soft output buffer limit for too long. */
     public void closeSlow() {
         for (ClientSession session : sessions.values()) {

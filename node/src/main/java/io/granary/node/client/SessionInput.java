@@ -33,6 +33,8 @@ final class SessionInput {
     private int runningBytes;
     /** Whether the latest read, with the bytes that waited before it, was as large as the buffer of the event loop. */
     private boolean large;
+    /** The memory of the client's buffers at the last call of {@link #growthOfBuffers}. */
+    private long countedBytes;
 
     SessionInput(ClientSession session, RequestRunner runner, LoopBuffers buffers, ByteBufAllocator allocator) {
         this.session = session;
@@ -127,6 +129,8 @@ final class SessionInput {
      * sends more, so the session goes on reading: to stop and to begin again takes two system calls for each request.
      */
     void checkBacklog() {
+        session.registry().checkBuffers(session);
+        releaseIfClosing();
         Channel channel = session.channel();
         boolean taken = !session.suspension().suspended()
                 || session.suspension().awaitsReply() && waiting.size() < READ_AHEAD_BYTES;
@@ -134,6 +138,13 @@ final class SessionInput {
         if (channel.config().isAutoRead() != read && !session.closing()) {
             channel.config().setAutoRead(read);
         }
+    }
+
+    /** By how many bytes the buffers of the client have grown since the last call. */
+    long growthOfBuffers() {
+        long before = countedBytes;
+        countedBytes = session.bufferBytes();
+        return countedBytes - before;
     }
 
     /** Whether no request waits, not even the beginning of one. */

@@ -2,6 +2,7 @@ package io.granary.node.dispatch;
 
 import io.granary.node.changes.UnitLog;
 import io.granary.node.client.Caller;
+import io.granary.node.client.ClientRegistry;
 import io.granary.node.client.ClientSession;
 import io.granary.node.client.KeyTracking;
 import io.granary.node.client.ReplyBatch;
@@ -298,6 +299,13 @@ public class NodeCall extends SlotCall {
     @Override
     public void require(FeatureLevel level) {
         log.require(level, caller.trusted());
+    }
+
+    @Override
+    public void requireMemory(long bytes) {
+        if (!caller.trusted() && condition.processMemory().refusesValue(bytes)) {
+            throw ClientRegistry.NO_MEMORY;
+        }
     }
 
     @Override

@@ -24,8 +24,11 @@ import org.jspecify.annotations.Nullable;
  *       clients. They may take half of the reserve in any case, because a healthy replica is a little behind, too.
  *   <li>A request needs three times its size free: for the record, for the replication log, and so that the rule above lets the replicas
  *       have it.
+ *   <li>A short request that makes a long string, such as SETBIT, needs the size of the string free.
  *   <li>A reply has its memory already. Its client goes only when nothing is free.
  *   <li>If little is free, all clients together have the same rule as changes. So clients that do not read cannot keep the room for ever.
+ *   <li>That rule is applied only now and then, and thousands of small buffers may grow at once. If nothing is free, they may take a quarter
+ *       of the reserve until the next time.
  * </ul>
  */
 public final class ProcessMemory {
@@ -79,6 +82,8 @@ public final class ProcessMemory {
     private final Runnable release;
     private final Clock clock;
     private final AtomicLong nextReleaseNanos;
+    /** How much the buffers of clients have grown since the last call of {@link #allowedForClients}. */
+    private final AtomicLong grownBytes = new AtomicLong();
     private volatile Usage usage;
     private volatile long refusedNanos;
 
@@ -127,13 +132,24 @@ public final class ProcessMemory {
         return bytes > SMALL_BYTES && refuses(COPIES_OF_REQUEST * bytes);
     }
 
+    /** Whether a value must not grow by so many bytes. */
+    public boolean refusesValue(long addedBytes) {
+        return addedBytes > SMALL_BYTES && refuses(addedBytes);
+    }
+
     /** Whether so many bytes of replies are too many to wait for a client. */
     public boolean refusesReplies(long waitingBytes) {
         return waitingBytes > SMALL_BYTES && refuses(0);
     }
 
+    /** Whether a client must not keep its buffers, which have just grown by so many bytes. */
+    public boolean refusesGrowth(long bytes) {
+        return grownBytes.addAndGet(bytes) > usage.reserveBytes() / 4 && refuses(0);
+    }
+
     /** How many bytes the clients may keep, whose buffers have so many together. */
     public long allowedForClients(long bytes) {
+        grownBytes.set(0);
         long least = usage.reserveBytes() / 2;
         // Many subscribers share one message, so their sum may be far above the truth. It counts only if little is free.
         long little = 2 * usage.reserveBytes();

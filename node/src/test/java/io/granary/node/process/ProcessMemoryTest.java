@@ -60,6 +60,26 @@ class ProcessMemoryTest {
     }
 
     @Test
+    void aValueMayGrowByAsMuchAsIsFree() {
+        resident = 200 * MB;
+        assertThat(memory.refusesValue(40 * MB)).isFalse();
+        assertThat(memory.refusesValue(41 * MB)).isTrue();
+    }
+
+    @Test
+    void ifNothingIsFreeClientsMayTakeAQuarterOfTheReserveBetweenTwoChecks() {
+        resident = 239 * MB;
+        assertThat(memory.refusesGrowth(5 * MB)).isFalse();
+
+        resident = 241 * MB;
+        nowMs += 10;
+        assertThat(memory.refusesGrowth(1)).isTrue();
+        memory.allowedForClients(0);
+        assertThat(memory.refusesGrowth(4 * MB)).isFalse();
+        assertThat(memory.refusesGrowth(1)).isTrue();
+    }
+
+    @Test
     void clientsTogetherKeepAsMuchAsIsFreeIfLittleIsFree() {
         resident = 208 * MB;
         assertThat(memory.allowedForClients(1000 * MB)).isEqualTo(1000 * MB);

@@ -34,6 +34,7 @@ record BitString(MemorySegment memory, long offset, long length) implements Bits
             keys.keepWithoutValue(record);
             return record;
         }
+        call.requireMemory(bytes - (record == SlotStore.NONE ? 0 : keys.valueLength(record)));
         if (record != SlotStore.NONE) {
             return keys.resize(record, call.hash(1), Math.max(bytes, keys.valueLength(record)), Encoding.RAW.code);
         }

@@ -141,6 +141,15 @@ public abstract class CallChanges extends CallArguments {
     }
 
     /**
+     * Begins a change that lengthens a value by far more bytes than its request has. Call this method before anything has changed.
+     *
+     * @throws CommandException if the system would kill the process for so many further bytes
+     */
+    public void requireMemory(long bytes) {
+        // Subclasses override this if they know the limit of the process.
+    }
+
+    /**
      * Begins a change of a database that replicas may lack. Call this method before anything has changed. It is not necessary for the
      * database of the caller.
      *

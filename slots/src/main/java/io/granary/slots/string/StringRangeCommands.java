@@ -87,6 +87,7 @@ public final class StringRangeCommands {
             return;
         }
         requireLength(call, offset, length);
+        call.requireMemory(offset + length - (record == SlotStore.NONE ? 0 : call.store().valueLength(record)));
         record = record == SlotStore.NONE ? zerosAndArgument(call, offset) : writeInto(call, record, offset, 3);
         call.changed(1, "setrange");
         call.reply().integer(call.store().valueLength(record));

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
@@ -38,6 +39,9 @@ class SmallContainerTest {
     private static final int LIMIT_MB = 256;
     private static final int MB = 1 << 20;
     private static final int CLIENTS = 150;
+    private static final int CROWD = 3000;
+    private static final String[] DIRECTIVES = {"--maxmemory", "50mb", "--maxmemory-policy", "volatile-lru", "--io-threads", "4"};
+    private static final String NO_MEMORY = "OOM the request needs more memory than the container";
     private static final int TIMEOUT_MS = 60_000;
     private static final int VALUES_IN_A_MB = 50;
     /** Only keys with an expiry are evicted. */
@@ -85,6 +89,45 @@ class SmallContainerTest {
         play(groups::imitated);
     }
 
+    /** Each buffer is too small to ask for memory, and the node reads all of them in one turn of its event loops. */
+    @Test
+    @Tag("system")
+    void aBurstOfSmallBuffersDoesNotOverrunTheReserve() throws Exception {
+        startAlone();
+        for (int i = 0; i < CROWD; i++) {
+            clients.add(new Socket(primary.address().host(), primary.address().port()));
+        }
+        awaitUntil(() -> primary.info("clients").number("connected_clients") > CROWD);
+        byte[] beginning = Arrays.copyOf(("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$" + MB + "\r\n").getBytes(StandardCharsets.US_ASCII), 100_000);
+        primary.pause();
+        for (Socket client : clients) {
+            client.getOutputStream().write(beginning);
+        }
+        primary.resume();
+        awaitUntil(() -> !primary.isRunning() || primary.info("clients").number("connected_clients") < CROWD / 2);
+        requireWithinLimit(primary);
+    }
+
+    @Test
+    @Tag("system")
+    void aShortRequestCreatesNoStringThatDoesNotFit() throws Exception {
+        startAlone();
+        assertThatThrownBy(() -> primary.ask("SETBIT", "bits", 4_000_000_000L, 1)).hasMessageStartingWith(NO_MEMORY);
+        assertThatThrownBy(() -> primary.ask("BITFIELD", "bits", "SET", "u8", 4_000_000_000L, 1)).hasMessageStartingWith(NO_MEMORY);
+        assertThatThrownBy(() -> primary.ask("SETRANGE", "text", LIMIT_MB * MB, "x")).hasMessageStartingWith(NO_MEMORY);
+        assertThat(primary.ask("EXISTS", "bits") + primary.ask("EXISTS", "text")).isEqualTo("00");
+        assertThat(primary.ask("SETRANGE", "text", 10 * MB, "x")).isEqualTo(Integer.toString(10 * MB + 1));
+        requireWithinLimit(primary);
+    }
+
+    private void startAlone() throws Exception {
+        cluster = TrialCluster.startUnformed(List.of(program(groups::real)), NodePorts.next(1), folder, TIMEOUT_MS, DIRECTIVES);
+        primary = cluster.nodes().getFirst();
+        primary.addSlots(0, Slot.COUNT);
+        awaitUntil(() -> primary.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+        write(primary, "", 60);
+    }
+
     private void play(Callable<List<String>> limited) throws Exception {
         start(limited);
         assertThat(primary.call("CONFIG", "GET", "client-output-buffer-limit").items().getLast().text()).contains("slave " + 64 * MB + " ");
@@ -114,22 +157,29 @@ class SmallContainerTest {
         await("the node has its memory back").atMost(Duration.ofMillis(TIMEOUT_MS)).ignoreException(ErrorReply.class)
                 .until(() -> primary.ask("SET", staying + "large", new byte[4 * MB]).equals("OK"));
         for (TrialNode node : cluster.nodes()) {
-            assertThat(node.isRunning()).as(node.lastWords()).isTrue();
-            System.out.println(node + " has had " + peakMb(node) + " MB");
-            assertThat(peakMb(node)).as(node.toString()).isLessThanOrEqualTo(LIMIT_MB);
+            requireWithinLimit(node);
         }
+    }
+
+    private static void requireWithinLimit(TrialNode node) throws IOException {
+        assertThat(node.isRunning()).as(node.lastWords()).isTrue();
+        System.out.println(node + " has had " + peakMb(node) + " MB");
+        assertThat(peakMb(node)).as(node.toString()).isLessThanOrEqualTo(LIMIT_MB);
+    }
+
+    private static Program program(Callable<List<String>> limited) throws Exception {
+        List<String> words = new ArrayList<>(limited.call());
+        words.addAll(List.of(
+                "env", "JAVA25_HOME=" + System.getProperty("java.home"), TestDistribution.built().resolve("bin/granary-server").toString()));
+        return new Program("granary", words);
     }
 
     private void start(Callable<List<String>> limited) throws Exception {
         List<Program> programs = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {
-            List<String> words = new ArrayList<>(limited.call());
-            words.addAll(List.of(
-                    "env", "JAVA25_HOME=" + System.getProperty("java.home"), TestDistribution.built().resolve("bin/granary-server").toString()));
-            programs.add(new Program("granary", words));
+            programs.add(program(limited));
         }
-        cluster = TrialCluster.start(programs, NodePorts.next(NODES), folder, TIMEOUT_MS,
-                "--maxmemory", "50mb", "--maxmemory-policy", "volatile-lru", "--io-threads", "4");
+        cluster = TrialCluster.start(programs, NodePorts.next(NODES), folder, TIMEOUT_MS, DIRECTIVES);
         cluster.awaitSettled();
         other = cluster.primaries().getFirst();
         primary = cluster.primaries().getLast();
@@ -182,7 +232,7 @@ class SmallContainerTest {
     /** The client reads only when it has sent the whole request. */
     private void aRequestIsTooLarge() {
         assertThatThrownBy(() -> primary.ask("SET", staying + "large", new byte[LIMIT_MB / 5 * MB]))
-                .hasMessageStartingWith("OOM the request needs more memory than the container");
+                .hasMessageStartingWith(NO_MEMORY);
     }
 
     /** All requests are under way at the same time. */
@@ -296,7 +346,10 @@ class SmallContainerTest {
         return Integer.toString(Slot.of(tag.getBytes(StandardCharsets.US_ASCII)));
     }
 
-    /** Without the pages of program files: the kernel takes them back before it kills, and may charge them to another group. */
+    /**
+     * Without the pages of program files, about 50 MB. The kernel charges them to the group that has read them first, which is seldom that of
+     * the node, and can drop them. What it kills for is anonymous memory.
+     */
     private static long peakMb(TrialNode node) throws IOException {
         List<String> status = Files.readAllLines(Path.of("/proc/" + node.pid() + "/status"));
         return (kilobytes(status, "VmHWM:") - kilobytes(status, "RssFile:")) >> 10;
