@@ -11,12 +11,14 @@ import io.granary.node.network.StreamSource;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -185,6 +187,12 @@ final class Import implements StreamSource {
     @Override
     public boolean admits(Command<?> command, int slot) {
         changed |= slot >= 0;
+        // The replica would be disconnected, just before the source deletes its copy. The next move knows the level of the replica.
+        if (command.level() != FeatureLevel.BASE && !services.replicas().level().includes(command.level())) {
+            fail("A replica of the target does not know the command '" + command.fullName().toLowerCase(Locale.ROOT)
+                    + "'. Repeat the move, or upgrade the replica");
+            return false;
+        }
         return slot >= 0
                 ? command.is(CommandFlag.WRITE) && job.slots().contains(slot)
                 : ADMITTED.contains(command.name());
