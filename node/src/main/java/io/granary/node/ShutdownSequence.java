@@ -59,7 +59,8 @@ final class ShutdownSequence {
         patienceSeconds = base.configuration().number("shutdown-timeout");
         replicas = node.copies().replicas();
         failover = new FailoverBeforeShutdown(
-                node.peers()::view, replicas, node.peers().nodes(), base.configuration().text("cluster-preferred-zone"), clock, log, hasStandaloneClients);
+                node.peers()::view, replicas, node.peers().nodes(), base.configuration().text("cluster-preferred-zone"),
+                node.storage().keyspace()::usedMemory, clock, log, hasStandaloneClients);
     }
 
     /** Prepares the shutdown. Returns false if the node has to stay up. */

@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,18 +41,20 @@ public final class FailoverBeforeShutdown {
     private final Replicas replicas;
     private final NodeConnector nodes;
     private final TextSetting preferredZone;
+    private final LongSupplier dataBytes;
     private final Clock clock;
     private final NodeLog log;
     private final BooleanSupplier hasStandaloneClients;
 
     /** @param hasStandaloneClients whether clients of the standalone server inside the cluster still depend on this node */
     public FailoverBeforeShutdown(
-            Supplier<ClusterView> view, Replicas replicas, NodeConnector nodes, TextSetting preferredZone, Clock clock, NodeLog log,
-            BooleanSupplier hasStandaloneClients) {
+            Supplier<ClusterView> view, Replicas replicas, NodeConnector nodes, TextSetting preferredZone, LongSupplier dataBytes,
+            Clock clock, NodeLog log, BooleanSupplier hasStandaloneClients) {
         this.view = view;
         this.replicas = replicas;
         this.nodes = nodes;
         this.preferredZone = preferredZone;
+        this.dataBytes = dataBytes;
         this.clock = clock;
         this.log = log;
         this.hasStandaloneClients = hasStandaloneClients;
@@ -85,14 +88,17 @@ public final class FailoverBeforeShutdown {
 
     /**
      * The replicas that can take over, the best one first. Unless its data are far behind, one in the preferred zone comes first, and then one
-     * in the zone with the fewest primaries: if a zone is lost, most primaries have to be elsewhere.
+     * in the zone with the fewest primaries: if a zone is lost, most primaries have to be elsewhere. A replica that would evict keys or
+     * refuse writes comes last. It still takes over if no other one does, because it would be elected in any case.
      */
     private List<ReplicaLink> candidates() {
         List<ReplicaLink> online = replicas.links().stream().filter(ReplicaLink::isOnline).toList();
         long newest = online.stream().mapToLong(ReplicaLink::ackedOffset).max().orElse(0);
         String preferred = preferredZone.value();
+        long needed = dataBytes.getAsLong();
         return online.stream().sorted(Comparator
-                .comparing((ReplicaLink link) -> newest - link.ackedOffset() > LAG_BYTES)
+                .comparing((ReplicaLink link) -> link.maxMemory() > 0 && link.maxMemory() < needed)
+                .thenComparing(link -> newest - link.ackedOffset() > LAG_BYTES)
                 .thenComparing(link -> preferred.isEmpty() || !zone(link).equals(preferred))
                 .thenComparingLong(link -> primariesIn(zone(link)))
                 .thenComparing(Comparator.comparingLong(ReplicaLink::ackedOffset).reversed())).toList();

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.simulation.Simulated;
+import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -68,6 +70,22 @@ final class SafeShutdownTest {
             assertThat(primary.concludes("failover nosave")).isTrue();
             await().until(() -> cluster.node(1).view().owner(0) != null && !cluster.node(1).view().owner(0).id().equals(primary.id()));
             assertThat(cluster.node(1).view().owner(0).id()).isEqualTo(replicas.getLast().id());
+        }
+    }
+
+    @Simulated
+    void aReplicaThatIsTooSmallForTheDataComesLast() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 2, "--cluster-preferred-zone", "near");
+                Connection primary = Connection.to(cluster.node(0).port());
+                Connection small = Connection.to(cluster.node(1).port())) {
+            primary.ask("SETRANGE", TAG, "3000000", "x");
+            move(cluster.node(1), "near");
+            small.ask("CONFIG", "SET", "maxmemory", "2mb");
+            await().atMost(Duration.ofMinutes(1)).until(() -> cluster.node(2).isInSync()
+                    && CliText.of(primary.ask("PROBLEMS")).contains("replica-small")
+                    && cluster.node(0).view().node(cluster.node(1).id()).zone().equals("near"));
+            assertThat(cluster.node(0).concludes("failover nosave")).isTrue();
+            assertThat(cluster.node(2).view().myself().isPrimary()).isTrue();
         }
     }
 

@@ -16,6 +16,8 @@ import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -263,6 +265,25 @@ class FullTargetTest extends EmbeddedStories {
         Run.expecting(0, "failover", replica);
         tell(1, "SET", "order", "paid");
         assertThat(keys(cluster.node(1))).isEqualTo(KEYS + 1);
+    }
+
+    /** The replica is done, and has come back with a lower limit. */
+    @Test
+    void anUpgradeDoesNotHandOverToASmallReplica() throws IOException {
+        cluster = EmbeddedCluster.startWithReplicas(1, 1, "--maxmemory", "10mb", "--maxmemory-policy", "allkeys-lru");
+        Instant begun = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(3);
+        fill(cluster.node(0), "key:");
+        await().until(() -> Instant.now().isAfter(begun));
+        cluster.node(1).stop();
+        cluster.node(1).start();
+        await().until(cluster.node(1)::isInSync);
+        tell(1, "CONFIG", "SET", "maxmemory", "3mb");
+
+        Run upgrade = Run.of("upgrade", cluster.node(0).address(), "--run", ": {node}", "--since", begun.toString(), "--same-version",
+                "--ignore-unsaved", "--timeout", "2");
+        assertThat(upgrade.code()).isNotZero();
+        assertThat(upgrade.err()).contains("would evict keys");
+        assertThat(cluster.node(0).view().myself().isPrimary()).isTrue();
     }
 
     @Test
