@@ -65,6 +65,47 @@ class TakenAddressTest {
     }
 
     @Simulated
+    void noSentinelNamesThePortsOfAnotherCluster() {
+        try (EmbeddedCluster ours = EmbeddedCluster.start(2); EmbeddedCluster theirs = EmbeddedCluster.start(1)) {
+            String foreign = Integer.toString(StandalonePorts.open(theirs.node(0)));
+            String owner = Integer.toString(StandalonePorts.open(ours.node(0)));
+            StandalonePorts.open(ours.node(1));
+            announce(ours, ours.node(0), theirs.node(0).port());
+            int sentinel = StandalonePorts.open(ours.node(1), "sentinel-port");
+            await().atMost(TIMEOUT).until(() -> ask(ours.node(1).port(), "PROBLEMS").contains("address-taken"));
+            assertThat(ask(sentinel, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")).doesNotContain(foreign);
+            assertThat(ask(theirs.node(0).port(), "INFO", "commandstats")).doesNotContain("cmdstat_cluster|ports");
+
+            announce(ours, ours.node(0), ours.node(0).port());
+            await().atMost(TIMEOUT).until(() -> ask(sentinel, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster").contains(owner));
+        }
+    }
+
+    @Simulated
+    void noKeyOfAFollowedServerReachesAnotherCluster() {
+        try (EmbeddedCluster ours = EmbeddedCluster.start(2); EmbeddedCluster theirs = EmbeddedCluster.start(1);
+                EmbeddedCluster followed = EmbeddedCluster.unformed(1, "--cluster-enabled", "no", "--repl-diskless-sync-delay", "0")) {
+            int source = followed.node(0).port();
+            int owner = ours.node(1).port();
+            int stranger = theirs.node(0).port();
+            // both keys belong to the second node
+            ask(source, "SET", "{a}first", "value");
+            ask(ours.node(0).port(), "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source));
+            await().atMost(TIMEOUT).until(() -> ask(owner, "EXISTS", "{a}first").equals("(integer) 1"));
+
+            announce(ours, ours.node(1), stranger);
+            ask(stranger, "CONFIG", "RESETSTAT");
+            ask(owner, "CLIENT", "KILL", "LADDR", "127.0.0.1:" + owner);
+            ask(source, "SET", "{a}second", "value");
+            await().during(Duration.ofSeconds(3)).atMost(TIMEOUT).until(() -> ask(owner, "EXISTS", "{a}second").equals("(integer) 0"));
+            assertThat(ask(stranger, "INFO", "commandstats")).contains("cmdstat_replconf").doesNotContain("cmdstat_cluster");
+
+            announce(ours, ours.node(1), owner);
+            await().atMost(TIMEOUT).until(() -> ask(owner, "EXISTS", "{a}second").equals("(integer) 1"));
+        }
+    }
+
+    @Simulated
     void aReplicaTakesNoDataFromAServerWithoutClusterMode() {
         replicaKeepsItsData("a server without cluster mode");
     }
