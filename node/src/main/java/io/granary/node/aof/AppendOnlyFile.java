@@ -94,7 +94,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
         this.log = log;
         snapshots = persistence.snapshots();
         settings = new AofSettings(configuration, snapshots::running);
-        schedule = new RewriteSchedule(settings, clock, log);
+        schedule = new RewriteSchedule(settings, snapshots::slotsArrive, clock, log);
         history = replication.history();
         state = new AofState(history, settings, condition, gate);
         AofFolders folders = new AofFolders(disk, settings);

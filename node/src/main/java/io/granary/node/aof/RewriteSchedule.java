@@ -3,20 +3,26 @@ package io.granary.node.aof;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Clock;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * When the append-only file is rewritten, and how that went so far. It is rewritten when a client asks, and when it has grown
  * by {@code auto-aof-rewrite-percentage}. After three failures in a row it waits 1, 2, 4 and up to 60 minutes. From any
  * thread. Source: serverCron and aofRewriteLimited of Redis 7.4.
+ *
+ * <p>An automatic rewrite waits up to two minutes while slots arrive. Their keys make the file grow, so a rewrite would gain little. And a
+ * snapshot that is reading the parts of a large value keeps them in memory while the node puts the value together.
  */
 final class RewriteSchedule {
 
     private static final int FAILURES_MAX = 3;
     private static final long DELAY_MINUTES_MAX = 60;
     private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long IMPORT_NANOS_MAX = 2 * MINUTE_NANOS;
     private static final int PERCENT = 100;
 
     private final AofSettings settings;
+    private final BooleanSupplier slotsArrive;
     private final Clock clock;
     private final NodeLog log;
 
@@ -32,9 +38,13 @@ final class RewriteSchedule {
     private long delayMinutes;
     /** The end of the delay after the last failure; 0 if no delay has begun. */
     private long waitsUntilNanos;
+    /** Whether the files had grown enough at the last question, and since when. */
+    private boolean grown;
+    private long grownNanos;
 
-    RewriteSchedule(AofSettings settings, Clock clock, NodeLog log) {
+    RewriteSchedule(AofSettings settings, BooleanSupplier slotsArrive, Clock clock, NodeLog log) {
         this.settings = settings;
+        this.slotsArrive = slotsArrive;
         this.clock = clock;
         this.log = log;
     }
@@ -50,7 +60,11 @@ final class RewriteSchedule {
     /** Whether a rewrite is due; {@code bytes} is the length of all files. A second question gets the same answer. */
     synchronized boolean due(long bytes) {
         int percentage = settings.rewritePercentage();
-        return (requested || percentage > 0 && bytes > settings.rewriteBytesMin() && growth(bytes) >= percentage) && !limited();
+        if (!grown) {
+            grownNanos = clock.nanos();
+        }
+        grown = percentage > 0 && bytes > settings.rewriteBytesMin() && growth(bytes) >= percentage;
+        return (requested || grown && (!slotsArrive.getAsBoolean() || clock.nanos() - grownNanos >= IMPORT_NANOS_MAX)) && !limited();
     }
 
     private long growth(long bytes) {
@@ -106,6 +120,7 @@ final class RewriteSchedule {
     private synchronized void ended(boolean failed) {
         givenUp();
         waitsUntilNanos = 0;
+        grown = false;
         lastFailed = failed;
         failures = failed ? failures + 1 : 0;
     }

@@ -39,6 +39,11 @@ public final class Snapshots implements AutoCloseable {
         services.imports(imports);
     }
 
+    /** Whether this node or its primary is importing slots. */
+    public boolean slotsArrive() {
+        return !services.keyspace().hidden().isEmpty();
+    }
+
     /** Whether a snapshot is running. */
     public boolean running() {
         return current != null || borrower != null;

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 class RewriteScheduleTest {
 
     private long minutes;
+    private boolean slotsArrive;
     private final Clock clock = new Clock() {
         @Override
         public long unixMs() {
@@ -23,7 +24,7 @@ class RewriteScheduleTest {
         }
     };
     private final RewriteSchedule schedule = new RewriteSchedule(
-            new AofSettings(Configuration.of("--auto-aof-rewrite-min-size", "1000"), () -> false), clock, NodeLog.silent());
+            new AofSettings(Configuration.of("--auto-aof-rewrite-min-size", "1000"), () -> false), () -> slotsArrive, clock, NodeLog.silent());
 
     @Test
     void aRewriteIsDueWhenTheFilesHaveDoubled() {
@@ -34,6 +35,30 @@ class RewriteScheduleTest {
         schedule.begun();
         schedule.succeeded(1500);
         assertThat(schedule.due(1800)).isFalse();
+    }
+
+    @Test
+    void anAutomaticRewriteWaitsTwoMinutesForTheEndOfAnImport() {
+        slotsArrive = true;
+        minutes = 10;
+        assertThat(schedule.due(5000)).isFalse();
+        minutes++;
+        assertThat(schedule.due(5000)).isFalse();
+        minutes++;
+        assertThat(schedule.due(5000)).isTrue();
+        schedule.begun();
+        schedule.succeeded(2000);
+
+        assertThat(schedule.due(5000)).isFalse();
+        slotsArrive = false;
+        assertThat(schedule.due(5000)).isTrue();
+    }
+
+    @Test
+    void aRequestedRewriteDoesNotWaitForAnImport() {
+        slotsArrive = true;
+        schedule.request();
+        assertThat(schedule.due(0)).isTrue();
     }
 
     @Test

@@ -35,6 +35,11 @@ public final class HiddenSlots {
         return now != null && now.contains(slot);
     }
 
+    /** Whether no slot is hidden. Any thread may call this method. */
+    public boolean isEmpty() {
+        return slots == null;
+    }
+
     long sum(IntToLongFunction ofSlot) {
         SlotSet now = slots;
         long sum = 0;
