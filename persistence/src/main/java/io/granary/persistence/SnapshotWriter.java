@@ -3,6 +3,7 @@ package io.granary.persistence;
 import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -50,9 +51,19 @@ public interface SnapshotWriter extends AutoCloseable {
             MemorySegment key, long keyOffset, long keyLength, ValueType type, Encoding encoding,
             MemorySegment value, long valueOffset, long valueLength, long expiryMs) throws IOException;
 
-    /** Writes a key with a large value. All parts of the value must follow before anything else is written. */
+    /** Writes a key with a long string. All its pieces must follow, and then {@link #endLargeValue}. */
+    void longString(MemorySegment key, long keyOffset, long keyLength, long length, long expiryMs) throws IOException;
+
+    /** Writes the next bytes of a long string. */
+    void piece(MemorySegment bytes, long offset, long length) throws IOException;
+
+    /**
+     * Writes a key with a large value. All parts of the value must follow before anything else is written.
+     *
+     * @param trees have {@linkplain Trees#open opened} the value
+     */
     void largeValue(
-            MemorySegment key, long keyOffset, long keyLength, ValueType type, ValueHead value, long expiryMs)
+            MemorySegment key, long keyOffset, long keyLength, ValueType type, ValueHead value, Trees trees, long expiryMs)
             throws IOException;
 
     /** Writes the next part of a large value: a listpack that begins at offset 0. */
@@ -62,7 +73,7 @@ public interface SnapshotWriter extends AutoCloseable {
      * Must be called after the last part of a large value. Afterwards, the arguments of the earlier calls for this value may
      * become invalid.
      */
-    default void endLargeValue() throws IOException {}
+    void endLargeValue() throws IOException;
 
     /** Writes the limit of the collection that was written last. */
     void limit(MemorySegment key, long keyOffset, long keyLength, CollectionLimit limit) throws IOException;

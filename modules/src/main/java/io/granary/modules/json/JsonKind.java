@@ -62,8 +62,13 @@ public final class JsonKind extends ByteKind {
      * null in its place.
      */
     public static void write(Document document, NativeBytes text) {
+        write(document, text, new TextWriter(text));
+    }
+
+    /** As the other method, with a writer that appends to the text. */
+    public static void write(Document document, NativeBytes text, TextWriter writer) {
         if (FormCheck.isComplete(document)) {
-            new TextWriter(text).write(document, 0);
+            writer.write(document, 0);
         } else {
             text.append(NULL, 0, NULL.byteSize());
         }

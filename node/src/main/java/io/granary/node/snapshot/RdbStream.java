@@ -11,6 +11,7 @@ import io.granary.slots.SlotSet;
 import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.AccessClock;
 import io.granary.slots.keyspace.CollectionLimit;
+import io.granary.slots.keyspace.CutString;
 import io.granary.slots.keyspace.DatabaseNumbers;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.EvictionPolicy;
@@ -22,6 +23,7 @@ import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.CutNote;
+import io.granary.slots.tree.Trees;
 import io.granary.slots.types.PackedParts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -293,7 +295,8 @@ public final class RdbStream {
     /** Writes large values directly while they are read, without a copy. */
     private final class LargeValues implements LargeValueVisitor, AutoCloseable {
 
-        private final PackedParts parts = new PackedParts(DataTypes.KINDS, services.keyspace().newTrees());
+        private final Trees trees = services.keyspace().newTrees();
+        private final PackedParts parts = new PackedParts(DataTypes.KINDS, trees);
         /** Set by {@link #begins}. */
         @SuppressWarnings("NullAway.Init")
         private CutNote value;
@@ -303,13 +306,12 @@ public final class RdbStream {
         public void begins(CutNote begun) {
             value = begun;
             parts.begin(begun);
-            copies.hold(true);
-            included = includes(begun.database());
+            enter(begun.database());
             write(() -> {
                 requireKnown(value.database(), value.kind(), value.memory(), value.keyOffset(), value.keyLength());
                 before(value.database(), value.isBlessed(), value.accessClock(), value.memory(), value.keyOffset(), value.keyLength());
                 writer.largeValue(value.memory(), value.keyOffset(), value.keyLength(), ValueType.ofKind(value.kind()),
-                        value.head(), value.expiryMs());
+                        value.head(), trees, value.expiryMs());
             });
         }
 
@@ -333,6 +335,36 @@ public final class RdbStream {
                 writer.endLargeValue();
                 limit(value.limit(), value.memory(), value.keyOffset(), value.keyLength());
             });
+            leave();
+        }
+
+        @Override
+        public void piece(CutString string, int position, long offset, int length) {
+            if (position == 0) {
+                enter(string.database());
+                write(() -> {
+                    MemorySegment memory = string.memory();
+                    requireKnown(string.database(), Encoding.RAW.kind(ValueType.STRING), memory, string.keyOffset(), string.keyLength());
+                    before(string.database(), string.isBlessed(), string.accessClock(), memory, string.keyOffset(), string.keyLength());
+                    writer.longString(memory, string.keyOffset(), string.keyLength(), string.length(), string.expiryMs());
+                });
+            }
+            write(() -> writer.piece(string.memory(), offset, length));
+            if (position + length == string.length()) {
+                write(() -> {
+                    writer.endLargeValue();
+                    delay.pause();
+                });
+                leave();
+            }
+        }
+
+        private void enter(int itsDatabase) {
+            copies.hold(true);
+            included = includes(itsDatabase);
+        }
+
+        private void leave() {
             copies.hold(false);
             keysDone += included ? 1 : 0;
         }

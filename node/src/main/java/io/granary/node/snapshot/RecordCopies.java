@@ -30,6 +30,8 @@ import java.util.ArrayDeque;
 final class RecordCopies implements SnapshotVisitor, AutoCloseable {
 
     private static final int WRITTEN_BYTES = 64 * 1024;
+    /** A longer string is read where it is stored. */
+    private static final int STRING_BYTES_MAX = 1 << 20;
     private static final int HEAD_BYTES = 32;
     private static final int CLOCK_BITS = 24;
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -104,6 +106,11 @@ final class RecordCopies implements SnapshotVisitor, AutoCloseable {
     @Override
     public LargeValueVisitor largeValues() {
         return largeValues;
+    }
+
+    @Override
+    public int wholeStringBytesMax() {
+        return STRING_BYTES_MAX;
     }
 
     @Override

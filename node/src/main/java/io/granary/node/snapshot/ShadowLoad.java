@@ -156,7 +156,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         private void store(SlotStore store, long hash, RdbEntry entry) throws IOException {
             var key = entry.key().segment();
             int keyLength = (int) entry.key().length();
-            if (entry.value().isInParts()) {
+            if (entry.value().isInParts() || ValueIntake.isLong(entry.value())) {
                 empty();
                 putParts(store, hash, entry);
                 return;

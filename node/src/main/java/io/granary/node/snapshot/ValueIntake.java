@@ -3,12 +3,16 @@ package io.granary.node.snapshot;
 import io.granary.modules.DataTypes;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbValue;
+import io.granary.slots.command.ByteKind;
 import io.granary.slots.command.CollectionLimits;
+import io.granary.slots.command.TreeGrowth;
 import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.tree.ByteTree;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -16,10 +20,19 @@ import java.lang.foreign.MemorySegment;
 /** Stores values from an RDB or from the payload of a RESTORE. A large value becomes a tree, part by part. */
 public final class ValueIntake {
 
+    /** A longer value leaves its buffer while it is stored. */
+    private static final long COPIED_BYTES_MAX = 1 << 20;
+
     private ValueIntake() {}
 
+    /** Whether a value is a string or another sequence of bytes that should not be in memory twice. */
+    static boolean isLong(RdbValue value) {
+        return value.bytes().length() > COPIED_BYTES_MAX
+                && (value.type() == ValueType.STRING || DataTypes.KINDS.of(value.type()) instanceof ByteKind);
+    }
+
     /**
-     * Stores a value under a new key. Returns its record.
+     * Stores a value under a new key. Returns its record. A {@linkplain #isLong long} value is empty afterwards.
      *
      * @param limits decide how the value is encoded
      * @throws RdbException if the value is damaged, with the reason; a part of it may be in the store
@@ -31,6 +44,9 @@ public final class ValueIntake {
         if (!value.isInParts()) {
             NativeBytes bytes = value.bytes();
             int kind = DataTypes.KINDS.kindOf(value.type(), value.form(), bytes.segment(), 0, bytes.length(), limits);
+            if (isLong(value)) {
+                return insertLong(store, key, keyOffset, keyLength, hash, bytes, kind, expiryMs);
+            }
             return DataTypes.KINDS.insert(
                     store, key, keyOffset, keyLength, hash, bytes.segment(), 0, bytes.length(), kind, expiryMs);
         }
@@ -45,6 +61,18 @@ public final class ValueIntake {
         if (store.newTrees().head(store.head(record)).elements() < value.entries()) {
             throw new RdbException("a " + value.type().text() + " has an element twice", 0);
         }
+        return record;
+    }
+
+    private static long insertLong(
+            SlotStore store, MemorySegment key, long keyOffset, int keyLength, long hash, NativeBytes bytes, int kind, long expiryMs) {
+        if (ValueType.ofKind(kind) != ValueType.STRING) {
+            ByteTree tree = store.newTrees().bytes();
+            long head = TreeGrowth.create(tree, store, () -> bytes.drain(tree::append));
+            return store.putTree(key, keyOffset, keyLength, hash, head, kind, expiryMs);
+        }
+        long record = store.lengthen(store.insert(key, keyOffset, keyLength, hash, key, 0, 0, kind, expiryMs), hash, bytes.length());
+        bytes.drain((from, offset, count) -> MemorySegment.copy(from, offset, store.memory(), store.valueOffset(record) + offset, count));
         return record;
     }
 

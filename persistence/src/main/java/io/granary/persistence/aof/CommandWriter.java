@@ -12,6 +12,7 @@ import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.packed.PackedScore;
+import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -20,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +51,8 @@ public final class CommandWriter implements SnapshotWriter {
     private @Nullable ValueType large;
     private @Nullable ValueHead largeHead;
     private long largeExpiryMs;
+    /** The bytes of a long string that were written. */
+    private long stringPosition;
 
     /** Whether no policy evicts the key that is being written, or the next one. */
     private boolean blessed;
@@ -242,9 +246,29 @@ public final class CommandWriter implements SnapshotWriter {
 
     // ---- large values
 
+    /** The string gets its length first. It would be copied again and again if it grew piece by piece. */
+    @Override
+    public void longString(MemorySegment keyBytes, long keyOffset, long keyLength, long length, long expiryMs) {
+        key(keyBytes, keyOffset, keyLength);
+        largeExpiryMs = expiryMs;
+        stringPosition = 0;
+        begin("SET", 1);
+        requests.argument("");
+        begin("SETRANGE", 2);
+        requests.argument(length - 1).argument(new byte[1]);
+    }
+
+    @Override
+    public void piece(MemorySegment bytes, long offset, long length) throws IOException {
+        begin("SETRANGE", 2);
+        requests.argument(stringPosition).argument(bytes, offset, length);
+        stringPosition += length;
+        next();
+    }
+
     @Override
     public void largeValue(
-            MemorySegment keyBytes, long keyOffset, long keyLength, ValueType type, ValueHead value, long expiryMs)
+            MemorySegment keyBytes, long keyOffset, long keyLength, ValueType type, ValueHead value, Trees trees, long expiryMs)
             throws IOException {
         key(keyBytes, keyOffset, keyLength);
         large = type;
@@ -270,18 +294,13 @@ public final class CommandWriter implements SnapshotWriter {
 
     @Override
     public void endLargeValue() throws IOException {
-        ValueType type = large;
-        ValueHead head = largeHead;
-        if (type == null || head == null) {
-            throw new IllegalStateException("no large value was begun");
-        }
-        large = null;
         if (!parts.isEmpty()) {
             try (Arena arena = Arena.ofConfined()) {
-                restore(DumpPayload.of(type, head, parts::forEach, false, arena));
+                restore(DumpPayload.of(Objects.requireNonNull(large), Objects.requireNonNull(largeHead), parts::forEach, false, arena));
             }
             forgetParts();
         }
+        large = null;
         expires(largeExpiryMs);
         next();
     }

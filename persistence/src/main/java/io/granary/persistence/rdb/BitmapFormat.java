@@ -6,6 +6,7 @@ import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.IndexTree;
+import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The format of compressed bitmaps in an RDB: the length in bytes, and a string with a 64-bit Roaring bitmap in its portable format.
- * The string begins with the sizes of its containers, so they are collected first.
+ * The string begins with the sizes of its containers. So a snapshot reads the tree several times, and a payload collects the containers first.
  */
 final class BitmapFormat implements ValueFormat {
 
@@ -54,6 +55,13 @@ final class BitmapFormat implements ValueFormat {
     }
 
     @Override
+    public boolean writeTree(Trees trees, RdbOutput out) throws IOException {
+        out.length(IndexTree.note(trees.indexed().head()));
+        PortableBitmapWriter.write(new BitmapContainers.InTree(trees.indexed()), out);
+        return true;
+    }
+
+    @Override
     public void begin(int rdbType, ValueHead value, RdbOutput out) throws IOException {
         begin(IndexTree.note(value), out);
     }
@@ -65,14 +73,12 @@ final class BitmapFormat implements ValueFormat {
 
     @Override
     public void part(int rdbType, MemorySegment bytes, RdbOutput out) {
-        PortableBitmapWriter.collect(bytes, out.collected());
+        BitmapContainers.Collected.add(bytes, out.collected());
     }
 
     @Override
     public void end(int rdbType, RdbOutput out) throws IOException {
-        try (PortableBitmapWriter writer = new PortableBitmapWriter(out.collected())) {
-            writer.write(out);
-        }
+        PortableBitmapWriter.write(new BitmapContainers.Collected(out.collected()), out);
         out.collected().clear();
     }
 

@@ -95,7 +95,7 @@ public final class DumpPayload {
 
     /** Creates a payload with any content, and adds the footer. */
     static MemorySegment payload(int version, Body body, long bufferBytes, boolean pack, Arena arena) {
-        try (NativeBytes value = new NativeBytes(); RdbOutput out = new RdbOutput(value.asChannel(), pack, false, bufferBytes)) {
+        try (NativeBytes value = new NativeBytes(); RdbOutput out = new RdbOutput(value.asChannel(), pack, bufferBytes)) {
             body.write(out);
             out.flush();
             long end = value.length();

@@ -4,14 +4,17 @@ import io.granary.modules.json.JsonKind;
 import io.granary.modules.json.document.Document;
 import io.granary.modules.json.document.DocumentBuilder;
 import io.granary.modules.json.document.TextParser;
+import io.granary.modules.json.document.TextWriter;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
+import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -55,19 +58,56 @@ final class JsonFormat implements ModuleFormat {
         write(new Document().at(bytes, offset, length), out);
     }
 
-    private static void write(Document document, RdbOutput out) throws IOException {
-        try (NativeBytes text = new NativeBytes()) {
-            JsonKind.write(document, text);
-            out.length(ModuleData.id(MODULE, TEXT));
-            out.length(ModuleData.STRING);
-            out.string(text.segment(), 0, text.length());
-            out.length(ModuleData.END);
+    @Override
+    public boolean writeTree(Trees trees, RdbOutput out) throws IOException {
+        try (NativeBytes strings = new NativeBytes()) {
+            write(new Document().at(trees.bytes()).joiningIn(strings), out);
         }
+        return true;
+    }
+
+    /** The text begins with its length. So a long one is made twice, and the first time only counted. */
+    private static void write(Document document, RdbOutput out) throws IOException {
+        out.length(ModuleData.id(MODULE, TEXT));
+        out.length(ModuleData.STRING);
+        try (NativeBytes text = new NativeBytes()) {
+            long[] counted = {0};
+            makeText(document, text, () -> counted[0] += text.length());
+            if (counted[0] == 0) {
+                out.string(text.segment(), 0, text.length());
+            } else {
+                writeInPieces(document, counted[0] + text.length(), text, out);
+            }
+        }
+        out.length(ModuleData.END);
+    }
+
+    private static void writeInPieces(Document document, long length, NativeBytes text, RdbOutput out) throws IOException {
+        try (LongString string = out.longString(length)) {
+            makeText(document, text, () -> {
+                try {
+                    string.add(text.segment(), 0, text.length());
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+            string.add(text.segment(), 0, text.length());
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    /** Makes the text piece by piece. A task takes each piece but the last one, which stays in the buffer. */
+    private static void makeText(Document document, NativeBytes text, Runnable takePiece) {
+        text.resize(0);
+        JsonKind.write(document, text, new TextWriter(text).whenFull(LongString.PIECE_BYTES, () -> {
+            takePiece.run();
+            text.resize(0);
+        }));
     }
 
     @Override
     public void begin(int rdbType, ValueHead value, RdbOutput out) {
-        // The text begins with its length, so the document is collected first.
         out.collected().clear();
     }
 

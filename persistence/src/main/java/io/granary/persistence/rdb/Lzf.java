@@ -51,6 +51,11 @@ public final class Lzf {
     private long end;
     private int repeatDistance;
 
+    /** The length of the longest block for so many bytes. */
+    static long bytesMax(long length) {
+        return length + length / LITERALS_MAX + 1;
+    }
+
     /**
      * Compresses {@code length} bytes into at most {@code room} bytes from {@code outOffset} on.
      *

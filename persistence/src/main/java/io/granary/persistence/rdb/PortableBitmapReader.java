@@ -26,6 +26,8 @@ final class PortableBitmapReader implements RdbEntries.Reader {
     private final NativeBytes bytes;
     private final MemorySegment memory;
     private long at;
+    /** The first byte of the present part's containers that still has its memory. */
+    private long kept;
 
     /** The parts that have not begun yet, and the present one. */
     private long parts;
@@ -106,6 +108,7 @@ final class PortableBitmapReader implements RdbEntries.Reader {
         runFlags = skip(runs ? (count + 7) / Byte.SIZE : 0);
         descriptions = skip(count * PortableBitmap.DESCRIPTION_BYTES);
         skip(runs && count < PortableBitmap.CONTAINERS_WITH_OFFSETS ? 0 : count * Integer.BYTES);
+        kept = at;
     }
 
     /** Moves to the next container; returns false if there is none. */
@@ -149,6 +152,7 @@ final class PortableBitmapReader implements RdbEntries.Reader {
             require((index << Short.SIZE | container.last()) >>> 3 < length);
             into.add(index);
             container.addTo(into);
+            kept = bytes.release(kept, at);
         }
     }
 }

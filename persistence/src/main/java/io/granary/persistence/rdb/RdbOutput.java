@@ -20,6 +20,8 @@ final class RdbOutput implements AutoCloseable {
     private static final int BUFFER_BYTES = 64 * 1024;
     private static final int SHORT_BUFFER_BYTES = 64;
     private static final int CHUNK_BYTES = 1 << 20;
+    /** A snapshot compresses a {@link LongString} only if the result is no longer. That is enough for 512 MB with few bits set. */
+    private static final long PACKED_BYTES_MAX = 8 << 20;
     private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
@@ -30,17 +32,27 @@ final class RdbOutput implements AutoCloseable {
     private final WritableByteChannel channel;
     private final StringEncoder strings;
     private final boolean sum;
+    private final long packedBytesMax;
     private boolean producerCounts;
     private long at;
     private long crc;
     private long written;
 
     RdbOutput(WritableByteChannel channel, boolean pack, boolean sum) {
-        this(channel, pack, sum, BUFFER_BYTES);
+        this(channel, pack, sum, BUFFER_BYTES, PACKED_BYTES_MAX);
     }
 
-    /** @param bufferBytes the size of the buffer; at most {@link #BUFFER_BYTES}, and less for a short output */
-    RdbOutput(WritableByteChannel channel, boolean pack, boolean sum, long bufferBytes) {
+    /**
+     * For a payload, which is in memory as a whole and has no checksum of its own.
+     *
+     * @param bufferBytes the size of the buffer; at most {@link #BUFFER_BYTES}, and less for a short output
+     */
+    RdbOutput(WritableByteChannel channel, boolean pack, long bufferBytes) {
+        this(channel, pack, false, bufferBytes, Long.MAX_VALUE);
+    }
+
+    private RdbOutput(WritableByteChannel channel, boolean pack, boolean sum, long bufferBytes, long packedBytesMax) {
+        this.packedBytesMax = pack ? packedBytesMax : 0;
         buffer = arena.allocate(Math.clamp(bufferBytes, SHORT_BUFFER_BYTES, BUFFER_BYTES));
         this.channel = channel;
         this.sum = sum;
@@ -112,6 +124,11 @@ final class RdbOutput implements AutoCloseable {
         MemorySegment encoded = large.resize(bound);
         send(encoded, strings.write(bytes, offset, length, encoded, 0));
         large.clear();
+    }
+
+    /** Begins a string that is too long for a copy. Nothing else may be written before its last piece. */
+    LongString longString(long length) {
+        return new LongString(this, length, packedBytesMax);
     }
 
     void string(PackedElement element) throws IOException {

@@ -6,6 +6,7 @@ import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -48,8 +49,11 @@ public final class RdbWriter implements SnapshotWriter {
     /** Whether no policy evicts the next key. */
     private boolean blessed;
 
-    /** The format of the large value whose parts are being written. */
+    /** The format of the large value whose parts are being written; null if it needs no parts. */
     private @Nullable ValueFormat format;
+
+    /** The string whose pieces are being written. */
+    private @Nullable LongString longString;
 
     private int rdbType;
 
@@ -236,32 +240,53 @@ public final class RdbWriter implements SnapshotWriter {
         out.string(key, offset, length);
     }
 
-    /** Writes a key with a large value. All parts of the value must follow before anything else is written. */
+    @Override
+    public void longString(MemorySegment key, long keyOffset, long keyLength, long length, long expiryMs) throws IOException {
+        rdbType = RdbFormat.TYPE_STRING;
+        key(key, keyOffset, keyLength, expiryMs);
+        longString = out.longString(length);
+    }
+
+    @Override
+    public void piece(MemorySegment bytes, long offset, long length) throws IOException {
+        Objects.requireNonNull(longString).add(bytes, offset, length);
+    }
+
     @Override
     public void largeValue(
-            MemorySegment key, long keyOffset, long keyLength, ValueType type, ValueHead value, long expiryMs)
+            MemorySegment key, long keyOffset, long keyLength, ValueType type, ValueHead value, Trees trees, long expiryMs)
             throws IOException {
         ValueFormat inParts = ValueFormats.of(type);
-        format = inParts;
         rdbType = inParts.rdbType(value, version);
         key(key, keyOffset, keyLength, expiryMs);
-        inParts.begin(rdbType, value, out);
+        if (!inParts.writeTree(trees, out)) {
+            format = inParts;
+            inParts.begin(rdbType, value, out);
+        }
     }
 
     /** Writes the next part of a large value: a listpack that begins at offset 0. */
     @Override
     public void part(MemorySegment listpack) throws IOException {
-        format().part(rdbType, listpack, out);
-    }
-
-    /** Parts only follow {@link #largeValue}, which has set the format. */
-    private ValueFormat format() {
-        return Objects.requireNonNull(format);
+        if (format != null) {
+            format.part(rdbType, listpack, out);
+        }
     }
 
     @Override
     public void endLargeValue() throws IOException {
-        format().end(rdbType, out);
+        if (format != null) {
+            format.end(rdbType, out);
+            format = null;
+        }
+        closeLongString();
+    }
+
+    private void closeLongString() {
+        if (longString != null) {
+            longString.close();
+            longString = null;
+        }
     }
 
     /** Sends all data that were written so far to the channel. */
@@ -281,6 +306,7 @@ public final class RdbWriter implements SnapshotWriter {
     /** Releases the buffers. The channel stays open. */
     @Override
     public void close() {
+        closeLongString();
         out.close();
     }
 }

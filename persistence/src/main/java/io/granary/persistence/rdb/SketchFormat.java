@@ -63,7 +63,7 @@ abstract class SketchFormat implements ModuleFormat {
         begin(out);
     }
 
-    private void begin(RdbOutput out) throws IOException {
+    final void begin(RdbOutput out) throws IOException {
         out.collected().clear();
         out.length(ModuleData.id(module(), encoding));
     }

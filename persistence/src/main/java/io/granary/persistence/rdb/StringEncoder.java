@@ -21,10 +21,12 @@ final class StringEncoder {
 
     static final int LENGTH_BYTES_MAX = 9;
 
+    /** A string is compressed only if this saves so many bytes. */
+    static final int SAVING_MIN = 4;
+
     private static final int INTEGER_CHARS_MAX = 11;
     /** The minimum length for compression. Redis has found that shorter strings do not become smaller. */
     private static final int PACKED_BYTES_MIN = 21;
-    private static final int SAVING_MIN = 4;
     private static final int PACKED_HEAD_BYTES_MAX = 1 + 2 * LENGTH_BYTES_MAX;
 
     private static final int SHORT_BYTES_MAX = 256;

@@ -6,6 +6,7 @@ import io.granary.modules.sketch.Header;
 import io.granary.modules.topk.TopKHeader;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.tree.Trees;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
@@ -34,19 +35,39 @@ final class TopKFormat extends SketchFormat {
     }
 
     @Override
+    public boolean writeTree(Trees trees, RdbOutput out) throws IOException {
+        begin(out);
+        write(trees.bytes()::read, trees.bytes().size(), out);
+        out.length(ModuleData.END);
+        return true;
+    }
+
+    @Override
     void finish(NativeBytes collected, RdbOutput out) throws IOException {
-        TopKHeader header = new TopKHeader(collected);
-        if (!header.describes(collected.length())) {
-            long length = header.begin(1, 1, 1, 1).valueLength();
-            collected.resize(length).asSlice(header.length(), length - header.length()).fill((byte) 0);
+        write(Header.source(collected.segment(), 0), collected.length(), out);
+    }
+
+    private static void write(Header.Source source, long length, RdbOutput out) throws IOException {
+        try (NativeBytes front = new NativeBytes(); NativeBytes piece = new NativeBytes()) {
+            TopKHeader header = new TopKHeader(front);
+            if (header.read(source, length).describes(length)) {
+                write(header, source, piece, out);
+            } else {
+                write(header.begin(1, 1, 1, 1), (_, into, offset, count) -> into.asSlice(offset, count).fill((byte) 0), piece, out);
+            }
         }
-        MemorySegment value = collected.segment();
+    }
+
+    /** The buffer of the header gets the entries, too. The buckets and the names pass through {@code piece}. */
+    private static void write(TopKHeader header, Header.Source source, NativeBytes piece, RdbOutput out) throws IOException {
+        MemorySegment value = header.bytes().resize(header.buckets());
+        source.read(header.length(), value, header.length(), header.buckets() - header.length());
         ModuleData.unsigned(header.k(), out);
         ModuleData.unsigned(header.width(), out);
         ModuleData.unsigned(header.depth(), out);
         ModuleData.decimal(header.decay(), out);
         out.length(ModuleData.STRING);
-        out.string(value, header.buckets(), header.names() - header.buckets());
+        writeBuckets(source, header.buckets(), header.names() - header.buckets(), piece, out);
         out.length(ModuleData.STRING);
         out.length((long) header.k() * ENTRY_BYTES);
         for (int i = 0; i < header.k(); i++) {
@@ -57,7 +78,22 @@ final class TopKFormat extends SketchFormat {
             out.littleEndianInt(i == 0 ? header.draws() : 0);
         }
         for (int i = 0; i < header.k(); i++) {
-            writeName(header, i, out);
+            writeName(header, i, source, piece, out);
+        }
+    }
+
+    private static void writeBuckets(Header.Source source, long from, long length, NativeBytes piece, RdbOutput out) throws IOException {
+        if (length <= LongString.PIECE_BYTES) {
+            source.read(from, piece.resize(length), 0, length);
+            out.string(piece.segment(), 0, length);
+            return;
+        }
+        try (LongString buckets = out.longString(length)) {
+            for (long done = 0; done < length; done += LongString.PIECE_BYTES) {
+                long count = Math.min(LongString.PIECE_BYTES, length - done);
+                source.read(from + done, piece.resize(count), 0, count);
+                buckets.add(piece.segment(), 0, count);
+            }
         }
     }
 
@@ -66,13 +102,14 @@ final class TopKFormat extends SketchFormat {
     }
 
     /** Redis takes a single zero byte for an unused entry. So an item with an empty name gets two. */
-    private static void writeName(TopKHeader header, int entry, RdbOutput out) throws IOException {
+    private static void writeName(TopKHeader header, int entry, Header.Source source, NativeBytes piece, RdbOutput out) throws IOException {
         MemorySegment value = header.bytes().segment();
         int length = field(value, entry, TopKHeader.NAME_LENGTH);
         int zeros = length == 0 && field(value, entry, TopKHeader.FINGERPRINT) != 0 ? 2 : 1;
         out.length(ModuleData.STRING);
         out.length((long) length + zeros);
-        out.bytes(value, header.names() + field(value, entry, TopKHeader.NAME_OFFSET), length);
+        source.read(header.names() + field(value, entry, TopKHeader.NAME_OFFSET), piece.resize(length), 0, length);
+        out.bytes(piece.segment(), 0, length);
         out.raw(new byte[zeros]);
     }
 
@@ -86,7 +123,7 @@ final class TopKFormat extends SketchFormat {
             append((long) header.k() * ENTRY_BYTES, in, entries);
             header.draws(entries.segment().get(INT, PADDING));
             into.resize(header.buckets());
-            into.append(buckets.segment(), 0, buckets.length());
+            buckets.drain(into::append);
             for (int i = 0; i < header.k(); i++) {
                 readEntry(header, i, entries.segment().asSlice((long) i * ENTRY_BYTES), in);
             }

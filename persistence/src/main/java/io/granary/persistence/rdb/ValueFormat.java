@@ -3,6 +3,7 @@ package io.granary.persistence.rdb;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.NativeBytes;
+import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -82,6 +83,16 @@ interface ValueFormat {
      */
     default int rdbType(ValueHead value, int version) {
         throw new IllegalStateException("a " + type().text() + " has no parts");
+    }
+
+    /**
+     * Writes a whole value from its tree, in place of {@link #begin}, {@link #part} and {@link #end}. Returns false if it writes nothing. This
+     * is for formats that would have to collect all parts first.
+     *
+     * @param trees the tree of the value's type has opened the value
+     */
+    default boolean writeTree(Trees trees, RdbOutput out) throws IOException {
+        return false;
     }
 
     /** Writes the data before the first part. By default, this is the number of elements. */

@@ -3,6 +3,7 @@ package io.granary.slots.keyspace;
 import static io.granary.slots.memory.Layouts.LONG;
 
 import io.granary.slots.memory.Heap;
+import io.granary.slots.memory.Layouts;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -18,6 +19,10 @@ public final class CutString {
     public static final int PIECE_BYTES = 256 * 1024;
 
     private static final int PAGE_BYTES = 4096;
+    private static final MemorySegment ZEROS = Layouts.nativeCopy(new byte[PAGE_BYTES]);
+
+    /** Stands for the copy of a page of zeros. A slot move allocates a whole string first, and may fill it during a snapshot. */
+    private static final long ONLY_ZEROS = -1;
 
     private final Heap ofRecord;
     private final Heap ofCopies;
@@ -32,7 +37,7 @@ public final class CutString {
     private final int accessClock;
     private final boolean blessed;
 
-    /** For each page the address of its copy, or 0. A copy of the key follows this table. */
+    /** For each page the address of its copy, {@link #ONLY_ZEROS}, or 0. A copy of the key follows this table. */
     private final long copies;
 
     /** The number of bytes that the snapshot has read. */
@@ -74,11 +79,18 @@ public final class CutString {
         long end = from + Math.min(count, length - from);
         for (long page = Math.max(position, from & -PAGE_BYTES); page < end; page += PAGE_BYTES) {
             if (memory.get(LONG, entry(page)) == 0) {
-                long copy = ofCopies.allocate(PAGE_BYTES);
-                MemorySegment.copy(memory, value + page, memory, copy, pageBytes(page));
-                memory.set(LONG, entry(page), copy);
+                memory.set(LONG, entry(page), copy(value + page, pageBytes(page)));
             }
         }
+    }
+
+    private long copy(long from, long count) {
+        if (MemorySegment.mismatch(memory, from, from + count, ZEROS, 0, count) < 0) {
+            return ONLY_ZEROS;
+        }
+        long copy = ofCopies.allocate(PAGE_BYTES);
+        MemorySegment.copy(memory, from, memory, copy, count);
+        return copy;
     }
 
     /** Copies the next piece to an address in {@link #memory}. Returns its length. */
@@ -87,8 +99,12 @@ public final class CutString {
         for (int done = 0; done < count; done += PAGE_BYTES) {
             long page = (long) position + done;
             long copy = memory.get(LONG, entry(page));
-            MemorySegment.copy(memory, copy == 0 ? value + page : copy, memory, into + done, pageBytes(page));
-            if (copy != 0) {
+            if (copy == ONLY_ZEROS) {
+                MemorySegment.copy(ZEROS, 0, memory, into + done, pageBytes(page));
+            } else {
+                MemorySegment.copy(memory, copy == 0 ? value + page : copy, memory, into + done, pageBytes(page));
+            }
+            if (copy > 0) {
                 ofCopies.free(copy);
             }
         }
@@ -108,7 +124,7 @@ public final class CutString {
     void close() {
         for (long page = position; page < length; page += PAGE_BYTES) {
             long copy = memory.get(LONG, entry(page));
-            if (copy != 0) {
+            if (copy > 0) {
                 ofCopies.free(copy);
             }
         }

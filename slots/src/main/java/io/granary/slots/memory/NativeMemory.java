@@ -1,5 +1,6 @@
 package io.granary.slots.memory;
 
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -73,6 +74,15 @@ public final class NativeMemory implements AutoCloseable {
             size = size / 2 & -HUGE_PAGE;
         }
         throw new IllegalStateException("the system refuses to reserve memory");
+    }
+
+    /** Reserves memory outside of any region, until the arena is closed. */
+    static MemorySegment map(SystemMemory system, long bytes, Arena arena) {
+        long address = system.reserve(bytes);
+        if (address == 0) {
+            throw new OutOfMemoryError("the system refuses to reserve " + bytes + " bytes");
+        }
+        return MemorySegment.ofAddress(address).reinterpret(bytes, arena, _ -> system.release(address, bytes));
     }
 
     private static int shiftFor(long bytes) {

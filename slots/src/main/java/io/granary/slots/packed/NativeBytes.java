@@ -1,5 +1,6 @@
 package io.granary.slots.packed;
 
+import io.granary.slots.memory.MappedMemory;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -13,6 +14,8 @@ public final class NativeBytes implements AutoCloseable {
     private static final int INITIAL_BYTES = 256;
     /** The most memory that is kept when a short string follows a long one. */
     private static final long KEPT_BYTES_MAX = 1 << 20;
+    /** From this size on, the memory is {@link MappedMemory}. So unused room costs nothing, and growth needs no second copy. */
+    private static final long MAPPED_BYTES_MIN = 16 << 20;
 
     /** Who may use the memory, and who frees it. */
     private enum Kind {
@@ -100,6 +103,38 @@ public final class NativeBytes implements AutoCloseable {
         MemorySegment.copy(source, offset, resize(behind + count), behind, count);
     }
 
+    /** Receives the next bytes of a string. */
+    @FunctionalInterface
+    public interface Pieces {
+
+        void take(MemorySegment bytes, long offset, long count);
+    }
+
+    /** Passes the string on in pieces, and clears it. A long string gives up its memory meanwhile, so that a copy needs no more. */
+    public void drain(Pieces receiver) {
+        pass(receiver);
+        clear();
+    }
+
+    private void pass(Pieces receiver) {
+        for (long at = 0; at < length; at += MappedMemory.STEP_BYTES) {
+            long count = Math.min(MappedMemory.STEP_BYTES, length - at);
+            receiver.take(segment, at, count);
+            release(at, at + count);
+        }
+    }
+
+    /**
+     * Gives up bytes that are not read again, as far as this saves memory. Returns the offset from which the next call may continue.
+     */
+    public long release(long from, long to) {
+        return isMapped(segment.byteSize()) ? MappedMemory.release(segment, from, to) : from;
+    }
+
+    private boolean isMapped(long bytes) {
+        return bytes >= MAPPED_BYTES_MIN && kind != Kind.COLLECTED;
+    }
+
     /** A channel that appends to this string. */
     public WritableByteChannel asChannel() {
         return new WritableByteChannel() {
@@ -125,8 +160,12 @@ public final class NativeBytes implements AutoCloseable {
 
     private void move(long bytes) {
         Arena larger = newArena();
-        MemorySegment moved = larger.allocate(bytes);
-        MemorySegment.copy(segment, 0, moved, 0, length);
+        MemorySegment moved = isMapped(bytes) ? MappedMemory.allocate(bytes, larger) : larger.allocate(bytes);
+        if (isMapped(bytes)) {
+            pass((from, at, count) -> MemorySegment.copy(from, at, moved, at, count));
+        } else {
+            MemorySegment.copy(segment, 0, moved, 0, length);
+        }
         close();
         arena = larger;
         segment = moved;

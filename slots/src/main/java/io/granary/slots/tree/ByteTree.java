@@ -24,6 +24,11 @@ public final class ByteTree extends BlockTree {
 
     // -- reading
 
+    /** Gives access to a value as it was at the cut of a snapshot, until the snapshot passes its first leaf. */
+    void open(CutNote note) {
+        head.at(note.head().offset());
+    }
+
     /** The memory that contains the leaves. */
     public MemorySegment memory() {
         return memory;

@@ -41,7 +41,7 @@ public final class IndexTree extends BlockTree {
         return made;
     }
 
-    /** Gives access to the head of a value as it was at the cut of a snapshot, but not to its elements. */
+    /** Gives access to a value as it was at the cut of a snapshot. Its elements can be read until the snapshot passes the first leaf. */
     void open(CutNote note) {
         head.at(note.head().offset());
     }

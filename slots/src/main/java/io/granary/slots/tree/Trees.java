@@ -32,8 +32,8 @@ public final class Trees {
     }
 
     /**
-     * If a value has data beside its elements, prepares the tree of its type to read this data as it was at the cut of a
-     * snapshot. The snapshot has not passed any of the value's cells yet.
+     * Prepares the tree of a value's type to read the value as it was at the cut of a snapshot, if the snapshot needs more than its leaves
+     * in their order. The snapshot has not passed any of the value's cells yet.
      */
     public void open(CutNote note) {
         TreeKind kind = TreeKind.of(note.head().kind());
@@ -41,6 +41,8 @@ public final class Trees {
             stream().open(note);
         } else if (kind == TreeKind.INDEXED) {
             indexed().open(note);
+        } else if (kind == TreeKind.BYTES) {
+            bytes().open(note);
         }
     }
 

@@ -10,6 +10,7 @@ import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.transcript.Connection;
 import io.granary.tools.cluster.Deadline;
+import io.granary.tools.cluster.InfoText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,8 +28,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Moves a value of 500 MB of each type while a client changes it, to a target with a replica and an append-only file. Prints the peak
- * memory of the processes. The properties {@code granary.megabytes} and {@code granary.types} choose another size and some of the types.
+ * Moves a value of 500 MB of each type while a client changes it, to a target with a replica and an append-only file. Then the file
+ * is rewritten, and the replica gets the value again in a full sync. Prints the peak memory of the processes.
+ * The properties {@code granary.megabytes} and {@code granary.types} choose another size and some of the types.
  */
 @Tag("soak")
 @EnabledOnOs(OS.LINUX)
@@ -55,7 +57,7 @@ class HugeValuesMoveTest {
         // not the launcher of the tests, whose JVM has only the first compiler
         Program granary = Program.granary(Path.of(System.getProperty("granary.dist"), "bin", "granary-server"));
         try (TrialCluster cluster = TrialCluster.start(Collections.nCopies(NODES, granary), NodePorts.next(NODES),
-                folder, 15_000, "--enable-debug-command", "yes", "--auto-aof-rewrite-percentage", "0")) {
+                folder, 15_000, "--enable-debug-command", "yes")) {
             cluster.awaitSettled();
             TrialNode source = cluster.nodes().getFirst();
             TrialNode target = cluster.nodes().get(1);
@@ -66,7 +68,6 @@ class HugeValuesMoveTest {
             try (Connection client = Connection.to(source.address().port())) {
                 value.create(client, key, BYTES);
                 long valueBytes = Long.parseLong(source.ask("MEMORY", "USAGE", key));
-                long allowedBytes = valueBytes + valueBytes / 10 + PROCESS_BYTES;
                 // The creation of a bitmap frees a string of the same size. The peak is reset when that memory has gone back to the system.
                 assertThat(Deadline.inSeconds(MOVE_SECONDS).await(() -> bytes(source, "VmRSS") < valueBytes + PROCESS_BYTES)).isTrue();
                 Files.writeString(proc(source, "clear_refs"), "5");
@@ -75,18 +76,46 @@ class HugeValuesMoveTest {
                 int changes = move(value, key, client, target);
                 double seconds = (System.nanoTime() - began) / 1e9;
                 assertThat(Deadline.inSeconds(MOVE_SECONDS).await(() -> replica.ask("DBSIZE").equals("1"))).isTrue();
-                List<Long> peaks = List.of(bytes(source, "VmHWM"), bytes(target, "VmHWM"), bytes(replica, "VmHWM"));
-                System.out.printf(Locale.ROOT, "| %s | %d MB | %.1f s | %d changes | source %d MB | target %d MB | replica %d MB |%n",
-                        value, valueBytes / 1_000_000, seconds, changes, peaks.get(0) / 1_000_000, peaks.get(1) / 1_000_000,
-                        peaks.get(2) / 1_000_000);
+                System.out.printf(Locale.ROOT, "%s: %d MB, %.1f s, %d changes%n", value, valueBytes / 1_000_000, seconds, changes);
                 target.ask("INFO", "commandstats").lines().filter(line -> line.contains("loadparts")).forEach(System.out::println);
 
                 assertThat(target.info("stats").number("sync_full")).isOne();
                 assertThat(Long.parseLong(target.ask("MEMORY", "USAGE", key))).isCloseTo(valueBytes, withinPercentage(15));
-                assertThat(digest(replica, value, key)).isEqualTo(digest(target, value, key));
-                assertThat(peaks).allMatch(peak -> peak < allowedBytes);
+                assertThat(Deadline.inSeconds(MOVE_SECONDS).await(() -> hasRewritten(target, value))).isTrue();
+                requirePeak("source", source, valueBytes);
+                requirePeak("replica", replica, valueBytes);
+                // a snapshot merges a copy of a t-digest
+                requirePeak("target", target, value == LargeValue.T_DIGEST ? 2 * valueBytes : valueBytes);
+                syncAgain(value, key, valueBytes, target, replica);
             }
         }
+    }
+
+    /** The first rewrite has created the file. */
+    private static boolean hasRewritten(TrialNode node, LargeValue value) throws IOException {
+        InfoText info = node.info("persistence");
+        return info.number("aof_rewrites") > 1 && (value == LargeValue.T_DIGEST || info.number("aof_rewrite_in_progress") == 0);
+    }
+
+    private static void syncAgain(LargeValue value, String key, long valueBytes, TrialNode target, TrialNode replica) throws IOException {
+        // A digest needs memory of its own, so it comes after the peak.
+        String moved = digest(replica, value, key);
+        if (value != LargeValue.T_DIGEST) {
+            replica.kill();
+            replica.start();
+            assertThat(Deadline.inSeconds(MOVE_SECONDS).await(() -> replica.answers() && replica.ask("DBSIZE").equals("1"))).isTrue();
+            requirePeak("target in a full sync", target, valueBytes);
+            // a document is parsed from its whole text
+            requirePeak("replica in a full sync", replica, value == LargeValue.JSON ? 2 * valueBytes : valueBytes);
+            assertThat(digest(replica, value, key)).isEqualTo(moved);
+        }
+        assertThat(digest(target, value, key)).isEqualTo(moved);
+    }
+
+    private static void requirePeak(String role, TrialNode node, long dataBytes) throws IOException {
+        long peak = bytes(node, "VmHWM");
+        System.out.printf(Locale.ROOT, "  %s: %d MB%n", role, peak / 1_000_000);
+        assertThat(peak).as(role).isLessThan(dataBytes + dataBytes / 10 + PROCESS_BYTES);
     }
 
     /** Changes the value until it has moved. Returns the number of changes. */
@@ -107,7 +136,7 @@ class HugeValuesMoveTest {
         }
     }
 
-    /** The digest of a t-digest would first merge all its centroids, which takes minutes. */
+    /** The digest of a t-digest would first merge all its centroids, which takes minutes. So does a snapshot. */
     private static String digest(TrialNode node, LargeValue value, String key) throws IOException {
         try (Connection client = Connection.to(node.address().port())) {
             client.ask("READONLY");

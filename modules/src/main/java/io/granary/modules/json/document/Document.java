@@ -36,6 +36,7 @@ public final class Document {
     private MemorySegment textMemory = MemorySegment.NULL;
     private long textOffset;
     private int textLength;
+    private @Nullable NativeBytes joining;
 
     /** Selects a document that lies in one piece. */
     public Document at(MemorySegment segment, long offset, long bytes) {
@@ -58,6 +59,12 @@ public final class Document {
         tree = bytes;
         memory = bytes.memory();
         moved();
+        return this;
+    }
+
+    /** Sets a buffer for strings that lie in several leaves. Without it, their copies stay until a garbage collection. */
+    public Document joiningIn(NativeBytes buffer) {
+        joining = buffer;
         return this;
     }
 
@@ -378,9 +385,9 @@ public final class Document {
         return true;
     }
 
-    /** Copies a string that lies in several leaves. The garbage collector frees the copy. */
+    /** Copies a string that lies in several leaves. */
     private MemorySegment joined(long first, long end) {
-        MemorySegment copy = Arena.ofAuto().allocate(Math.max(1, end - first));
+        MemorySegment copy = joining == null ? Arena.ofAuto().allocate(Math.max(1, end - first)) : joining.resize(end - first);
         for (long at = first; at < end; ) {
             if (at < from || at >= to) {
                 move(at);

@@ -22,6 +22,8 @@ public final class TextWriter {
     private final NativeBytes out;
     private final Layout layout;
     private int depth;
+    private long fullBytes = Long.MAX_VALUE;
+    private Runnable whenFull = () -> { };
 
     /**
      * The text between the parts of a value.
@@ -45,6 +47,13 @@ public final class TextWriter {
         this.layout = layout;
     }
 
+    /** Sets what runs between two elements or members if the string has so many bytes. It may take them away. Returns this object. */
+    public TextWriter whenFull(long bytes, Runnable task) {
+        fullBytes = bytes;
+        whenFull = task;
+        return this;
+    }
+
     // -- parts of a value that the caller puts together
 
     /** Begins an array or object that does not come from a document. */
@@ -55,6 +64,9 @@ public final class TextWriter {
 
     /** Writes what comes before an element or member. */
     public void separate(boolean first) {
+        if (out.length() >= fullBytes) {
+            whenFull.run();
+        }
         if (!first) {
             character(',');
         }
