@@ -76,6 +76,10 @@ final class Clients {
             try (Connection primary = Site.connect(nodes.getFirst().port())) {
                 primary.call("SET", TAGS[slot], "x".repeat(4000));
                 primary.call("WAIT", nodes.size() - 1, 0);
+                if (site.setting().hasAppendOnlyFile()) {
+                    // such a node starts from this file, which SAVE does not sync
+                    primary.call("WAITAOF", 1, nodes.size() - 1, 0);
+                }
             }
             writes.add(new Write(TAGS[slot], slot, false, true));
             for (SimulatedServer node : nodes) {

@@ -33,6 +33,10 @@ enum Setting {
         return (directives.contains("quorum") || hasSwitch()) && directives.contains("always");
     }
 
+    boolean hasAppendOnlyFile() {
+        return directives.contains("appendonly");
+    }
+
     /** The switch needs a replica in each shard. */
     boolean hasSwitch() {
         return directives.contains("promise");
