@@ -53,11 +53,11 @@ final class Peers {
         source.watch(log);
         nodes = new NodeConnector(loops, source, surroundings.network(), base.tls(), configuration);
         connector = new PrimaryConnector(loops, clients.registry(), nodes, clock);
-        formation = new ClusterFormation(cluster, () -> keyspace.size() != 0, nodes, configuration, clock, log);
+        formation = new ClusterFormation(cluster, () -> keyspace.size() != 0, nodes, configuration, clock, log, base.faults());
         agreement = new Agreement(
                 base.sharing(), clients.access().users(), clients.scripting(),
                 new LibraryUpdate(clients.scripting().functions(), keyspace, storage.propagation(), changes, log), base.condition(),
-                cluster, nodes, configuration, clock, log);
+                cluster, nodes, configuration, clock, log, base.faults());
     }
 
     /** The current view of the cluster; null without cluster mode. */

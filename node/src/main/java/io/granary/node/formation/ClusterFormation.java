@@ -7,6 +7,7 @@ import io.granary.gossip.Output;
 import io.granary.node.cluster.ClusterServices;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.TextSetting;
+import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.system.Clock;
@@ -55,6 +56,7 @@ public final class ClusterFormation implements AutoCloseable {
     private final BooleanSupplier mayTakeOver;
     private final Clock clock;
     private final NodeLog log;
+    private final Faults faults;
     private final SeedSurvey seeds;
     private final SeedPlaces places = new SeedPlaces();
     private volatile @Nullable Thread thread;
@@ -65,11 +67,12 @@ public final class ClusterFormation implements AutoCloseable {
     /** {@code holdsKeys}: whether this node has data. */
     public ClusterFormation(
             ClusterServices cluster, BooleanSupplier holdsKeys, NodeConnector nodes, Configuration configuration, Clock clock,
-            NodeLog log) {
+            NodeLog log, Faults faults) {
         this.cluster = cluster;
         this.holdsKeys = holdsKeys;
         this.clock = clock;
         this.log = log;
+        this.faults = faults;
         settings = FormationSettings.of(configuration);
         machine = configuration.text(Machines.DIRECTIVE).value();
         plan = new FormationPlan(settings, machine);
@@ -113,7 +116,7 @@ public final class ClusterFormation implements AutoCloseable {
             // the node ends
         } catch (RuntimeException | Error fault) {
             underWay = false;
-            log.warning("This node does not form a cluster any more, nor find members that have moved", fault);
+            faults.report("the thread that forms the cluster and finds members that have moved, which ends", fault);
         }
     }
 

@@ -7,6 +7,7 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.dispatch.WritesForPrimary;
+import io.granary.node.fault.Faults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnector;
@@ -59,6 +60,7 @@ public final class Agreement implements AutoCloseable {
     private final Supplier<ClusterView> view;
     private final Clock clock;
     private final NodeLog log;
+    private final Faults faults;
     private final Semaphore news = new Semaphore(0);
     private final Thread thread = Thread.ofPlatform().daemon().name("shared-state").unstarted(this::run);
     private volatile boolean loaded;
@@ -68,10 +70,11 @@ public final class Agreement implements AutoCloseable {
 
     public Agreement(
             Sharing sharing, Users users, Scripting scripting, LibraryUpdate update, NodeCondition condition, Cluster cluster,
-            NodeConnector connector, Configuration configuration, Clock clock, NodeLog log) {
+            NodeConnector connector, Configuration configuration, Clock clock, NodeLog log, Faults faults) {
         this.sharing = sharing;
         this.clock = clock;
         this.log = log;
+        this.faults = faults;
         this.users = new SharedUsers(sharing, users, name -> !configuration.text("aclfile").isEmpty()
                 || configuration.users().rules().containsKey(name) || Login.of(configuration).name().equals(name), log);
         settings = new SharedSettings(sharing, configuration, this.users, condition::awaitsData, log);
@@ -185,7 +188,7 @@ public final class Agreement implements AutoCloseable {
                 try {
                     step();
                 } catch (RuntimeException fault) {
-                    log.warning("The shared users, functions and settings could not be applied", fault);
+                    faults.report("the shared users, functions and settings", fault);
                 }
                 boolean differs = nodes.standing(sharing.document()) == Standing.DIFFERENT;
                 news.tryAcquire(differs ? SHORT_PERIOD_MS : PERIOD_MS, TimeUnit.MILLISECONDS);
