@@ -142,6 +142,18 @@ class DashboardPageTest {
 
     @Test
     @Order(6)
+    void refusedWritesAreShownWithTheirCause() throws IOException {
+        EmbeddedNode primary = cluster.node(0);
+        ask(primary, "CONFIG", "SET", "min-replicas-to-write", "2");
+        browser.await("#notices", "Writes are refused for 5,461 slots: " + primary.address());
+        browser.await("#shards .state", "refuses writes");
+
+        ask(primary, "CONFIG", "SET", "min-replicas-to-write", "0");
+        browser.await("#health", "ok");
+    }
+
+    @Test
+    @Order(7)
     void theMapShowsWhichSlotsAreLost() {
         EmbeddedNode primary = cluster.node(1);
         String lost = primary.view().ownedBy(primary.view().myself()).ranges().stream().map(Object::toString).collect(joining(" "));
@@ -153,7 +165,7 @@ class DashboardPageTest {
     }
 
     @Test
-    @Order(7)
+    @Order(8)
     void aLostConnectionIsTold() {
         dashboard.end();
 
