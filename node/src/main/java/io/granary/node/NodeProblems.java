@@ -15,6 +15,7 @@ import io.granary.node.tls.CertificateProblems;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntSupplier;
 
 /** The parts of a node that report problems, and the list that results. */
 final class NodeProblems {
@@ -22,15 +23,16 @@ final class NodeProblems {
     private final PeerLogins logins;
     private final Problems problems;
 
-    /** @param standalonePorts how many standalone servers have a port here */
-    NodeProblems(Parts node, WriteLease lease, ReplyGate gate, EventLoops loops, StandaloneServers standalone, int standalonePorts) {
+    /** @param standalonePorts how many standalone servers have a port here at present */
+    NodeProblems(Parts node, WriteLease lease, ReplyGate gate, EventLoops loops, StandaloneServers standalone, IntSupplier standalonePorts) {
         Foundation base = node.base();
         logins = new PeerLogins(node, standalonePorts);
         List<ProblemSource> sources = new ArrayList<>(List.of(
                 new ProcessProblems(base, node.clients()), new StalledLoops(loops, base.clock()), new FileProblems(base, node.copies()),
                 node.storage().memoryGuard()::report, new ReplicationProblems(base, node.storage(), node.copies(), node.peers(), gate),
                 new ClusterProblems(node.peers().cluster(), lease, base.condition(), base.configuration()),
-                report -> standalone.report(report, standalonePorts), logins, new CertificateProblems(base.tls(), base.clock()),
+                report -> standalone.report(report, standalonePorts.getAsInt()), logins,
+                new CertificateProblems(base.tls(), base.clock()),
                 node.peers().agreement()::report, node.peers().agreement().promise(),
                 new OlderReplicas(node.copies().replicas(), node.peers().cluster()::view, base.configuration())));
         sources.add(report -> node.peers().nodes().takenAddresses().report(node.peers().view(), report));

@@ -16,6 +16,7 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
+import io.granary.node.replication.ReplicaFigures;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.ReplicationState;
 import io.granary.node.tls.Certificates;
@@ -29,6 +30,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -64,7 +66,7 @@ final class PeerLogins implements ProblemSource {
     private final Users users;
     private final Peers peers;
     private final Replication replication;
-    private final int standalonePorts;
+    private final IntSupplier standalonePorts;
     private final AtomicBoolean running = new AtomicBoolean();
     /** Both by the address of the peer. */
     private final Map<String, Problem> refusals = new ConcurrentSkipListMap<>();
@@ -74,8 +76,8 @@ final class PeerLogins implements ProblemSource {
     private int pauseS;
     private int waitedS;
 
-    /** @param standalonePorts how many standalone servers have a port here */
-    PeerLogins(Parts node, int standalonePorts) {
+    /** @param standalonePorts how many standalone servers have a port here at present */
+    PeerLogins(Parts node, IntSupplier standalonePorts) {
         base = node.base();
         users = node.clients().access().users();
         peers = node.peers();
@@ -123,7 +125,7 @@ final class PeerLogins implements ProblemSource {
         tried = now;
         chosen = present;
         refusals.keySet().retainAll(present.keySet());
-        if (++waitedS >= (refusals.isEmpty() ? pauseS : Math.min(pauseS, PAUSE_S_AFTER_REFUSAL))
+        if (++waitedS >= (refusals.isEmpty() && !isLinkRefused() ? pauseS : Math.min(pauseS, PAUSE_S_AFTER_REFUSAL))
                 && !present.isEmpty() && running.compareAndSet(false, true)) {
             waitedS = 0;
             pauseS = Math.min(2 * pauseS, PAUSE_S_MAX);
@@ -135,6 +137,12 @@ final class PeerLogins implements ProblemSource {
                 }
             });
         }
+    }
+
+    /** The link to the primary has a handshake of its own, which tells only the text of a refusal. */
+    private boolean isLinkRefused() {
+        ReplicaFigures link = ReplicaFigures.of(replication);
+        return link != null && !link.linkUp() && REFUSALS.stream().anyMatch(link.downReason()::contains);
     }
 
     private List<Peer> peers() {
@@ -150,11 +158,12 @@ final class PeerLogins implements ProblemSource {
                 && !node.is(NodeFlag.HANDSHAKE) && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL)).toList();
         Stream<NodeView> ofShard = others.stream().filter(node -> primaryOf(node).equals(shard));
         List<NodeView> primaries = others.stream().filter(node -> node.isPrimary() && !node.id().equals(shard)).toList();
-        List<NodeView> serving = primaries.stream().filter(node -> IntStream.range(0, standalonePorts)
+        int servers = standalonePorts.getAsInt();
+        List<NodeView> serving = primaries.stream().filter(node -> IntStream.range(0, servers)
                 .anyMatch(server -> view.owner(StandaloneDatabases.slotOfServer(server)) == node)).toList();
         Stream<NodeView> further = serving.isEmpty() ? primaries.stream().limit(1) : serving.stream();
         return Stream.concat(ofShard.map(node -> new Peer(node.address(), true, () -> connector.open(node))),
-                further.map(node -> new Peer(node.address(), standalonePorts > 0, () -> connector.open(node)))).toList();
+                further.map(node -> new Peer(node.address(), servers > 0, () -> connector.open(node)))).toList();
     }
 
     private static NodeId primaryOf(NodeView node) {

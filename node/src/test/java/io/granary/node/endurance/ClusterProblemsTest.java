@@ -7,6 +7,7 @@ import static io.granary.node.problem.Effect.NO_WRITES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.conformance.Wire;
+import io.granary.node.embedded.NodePorts;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.Problems;
@@ -161,6 +162,17 @@ class ClusterProblemsTest {
         }
     }
 
+    /** Nothing has changed on the replica, so it has no other reason to try its login. */
+    @Simulated
+    void aReplicaWhoseLinkIsRefusedNamesTheLoginAtOnce() {
+        try (Wire toPrimary = Wire.to(primary.port())) {
+            assertThat(toPrimary.ask("CONFIG", "SET", "requirepass", "new")).isEqualTo("OK");
+            long cutMs = System.currentTimeMillis();
+            assertThat(toPrimary.ask("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("(integer) 1");
+            assertThat(awaitProblem(replica, ProblemCode.NODE_LOGIN, AT_RISK).sinceMs()).isLessThan(cutMs + 5 * Problems.PERIOD_MS);
+        }
+    }
+
     @Simulated
     void aPrimaryKnowsOfAReplicaWithLessMemory() {
         assertThat(primary.accepts("CONFIG", "SET", "maxmemory", "100mb")).isTrue();
@@ -186,6 +198,68 @@ class ClusterProblemsTest {
         cluster.cutOff(cluster.p2, true);
         assertThat(awaitProblem(primary, ProblemCode.HAND_OVER_OPEN, NO_SERVICE).slots()).isEqualTo(slot);
         cluster.cutOff(cluster.p2, false);
+        awaitNoProblem();
+    }
+
+    @Simulated
+    void slotsWithoutAnOwnerStopAllSlots() {
+        assertThat(primary.accepts("CLUSTER", "DELSLOTSRANGE", "100", "199")).isTrue();
+        Reported unowned = awaitProblem(primary, ProblemCode.SLOTS_UNOWNED, NO_SERVICE);
+        assertThat(unowned.cause()).isEqualTo("knows no owner of 100 slots");
+        assertThat(unowned.slots()).isEqualTo(FIRST_SLOTS);
+        assertThat(write()).startsWith("CLUSTERDOWN");
+        assertThat(primary.accepts("CLUSTER", "ADDSLOTSRANGE", "100", "199")).isTrue();
+        awaitNoProblem();
+    }
+
+    /** The primary would miss the other nodes only after its long timeout. */
+    @Simulated
+    void aPrimaryWithoutALeaseSaysSoBeforeItMissesTheOthers() {
+        assertThat(primary.accepts("CONFIG", "SET", "cluster-node-timeout", "60000")).isTrue();
+        DurableCluster.fail(List.of(cluster.p2, cluster.p3), true);
+        assertThat(awaitProblem(primary, ProblemCode.NO_LEASE, NO_SERVICE).slots()).isEqualTo(FIRST_SLOTS);
+        cluster.startAllBut(List.of());
+        awaitNoProblem();
+    }
+
+    @Simulated
+    void aPrimaryThatReturnsFromAPartitionDoubtsItsSlots() {
+        cluster.cutOff(cluster.p2, true);
+        awaitProblem(cluster.p2, ProblemCode.NO_MAJORITY, NO_SERVICE);
+        cluster.cutOff(cluster.p2, false);
+        assertThat(awaitProblem(cluster.p2, ProblemCode.UNCONFIRMED_SLOTS, NO_SERVICE).slots()).isEqualTo("5461-10921");
+        awaitNoProblem();
+    }
+
+    @Simulated
+    void aFailoverDelaysWritesWhileTheReplicaLags() {
+        assertThat(primary.accepts("CONFIG", "SET", "cluster-linearizable-reads", "no", "cluster-write-quorum", "no")).isTrue();
+        primary.host().cutTowards(replica.host());
+        assertThat(write()).isEqualTo("OK");
+        assertThat(replica.accepts("CLUSTER", "FAILOVER")).isTrue();
+        awaitProblem(primary, ProblemCode.FAILOVER_WAITS, NO_WRITES);
+        primary.host().healTowards(replica.host());
+        awaitNoProblem();
+    }
+
+    /** The node has got the port after its start. */
+    @Simulated
+    void theStandalonePortIsNotServedWhileItsSlotMovesKeyByKey() {
+        assertThat(primary.accepts("CONFIG", "SET", "standalone-port", Integer.toString(NodePorts.next()))).isTrue();
+        assertThat(primary.accepts("CLUSTER", "SETSLOT", "0", "MIGRATING", cluster.p2.id().hex())).isTrue();
+        awaitProblem(primary, ProblemCode.STANDALONE_UNSERVED, NO_SERVICE);
+        assertThat(primary.accepts("CLUSTER", "SETSLOT", "0", "STABLE")).isTrue();
+        awaitNoProblem();
+    }
+
+    @Simulated
+    void aSharedSettingThatCannotBeSavedIsAProblem() {
+        cluster.nodes().forEach(node -> assertThat(node.accepts("CONFIG", "SET", "cluster-shared", "users settings")).isTrue());
+        awaitNoProblem();
+        cluster.p2.disk().full(true);
+        assertThat(primary.accepts("CONFIG", "SET", "timeout", "1000")).isTrue();
+        awaitProblem(cluster.p2, ProblemCode.SHARED_STATE_UNSAVED, AT_RISK);
+        cluster.p2.disk().full(false);
         awaitNoProblem();
     }
 

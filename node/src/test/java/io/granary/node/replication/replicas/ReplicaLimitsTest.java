@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.conformance.Patience;
 import io.granary.node.kit.LateClock;
 import io.granary.node.kit.TestNode;
+import io.granary.node.problem.Reported;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.transcript.Connection;
 import java.io.IOException;
@@ -66,6 +67,7 @@ class ReplicaLimitsTest {
             assertThat(info(client, "sync_full")).isEqualTo(Integer.toString(dropped));
             assertThat(info(client, "client_output_buffer_limit_disconnections")).isEqualTo(Integer.toString(dropped));
             assertThat(info(client, "slow_slave0")).matches("ip=127.0.0.1,port=4711,waiting_bytes=\\d{7,}");
+            assertThat(Reported.by(node.port())).extracting(Reported::code).contains("replica-slow");
             client.ask("CONFIG", "SET", "client-output-buffer-limit", "replica 64mb 0 0");
             assertThat(client.ask("INFO", "replication").text()).doesNotContain("slow_slave");
         }
