@@ -3,8 +3,8 @@ package io.granary.lua;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.granary.lua.interpreter.Chunk;
+import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.Seeds;
-import io.granary.slots.transcript.RedisServer;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

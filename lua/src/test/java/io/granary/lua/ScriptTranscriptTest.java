@@ -3,7 +3,7 @@ package io.granary.lua;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.kit.RedisServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.CommandLine;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.Conversation;
+import io.granary.slots.kit.NewerServer;
+import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.Seeds;
-import io.granary.slots.transcript.CommandLine;
-import io.granary.slots.transcript.Connection;
-import io.granary.slots.transcript.Conversation;
 import io.granary.slots.transcript.InProcess;
-import io.granary.slots.transcript.NewerServer;
-import io.granary.slots.transcript.RedisServer;
 import io.granary.slots.transcript.SharedCommands;
 import io.granary.slots.transcript.Shrinking;
 import java.util.Arrays;

@@ -3,10 +3,9 @@ package io.granary.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import io.netty.buffer.PooledByteBufAllocator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,14 +30,14 @@ class ClosedNodeTest {
     void returnsTheBuffersOfRepliesToBlockedClients() {
         TestNode node = TestNode.start();
         PooledByteBufAllocator buffers = (PooledByteBufAllocator) node.node().allocator();
-        try (node; Connection producer = node.connect(); Wire consumer = Wire.to(node)) {
+        try (node; Connection producer = node.connect(); Connection consumer = Connection.raw(node)) {
             wake(consumer, producer, "RPUSH", "jobs", "job");
             wake(consumer, producer, "EVAL", "return redis.call('RPUSH', KEYS[1], 'job')", "1", "jobs");
         }
         assertThat(buffers.pinnedDirectMemory()).isZero();
     }
 
-    private static void wake(Wire consumer, Connection producer, String... push) {
+    private static void wake(Connection consumer, Connection producer, String... push) {
         consumer.request("BLPOP", "jobs", "0");
         await().until(() -> InfoText.of(producer, "clients").number("blocked_clients") == 1);
         producer.ask(push);

@@ -9,7 +9,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -3,11 +3,10 @@ package io.granary.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.LateClock;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
@@ -112,18 +111,19 @@ class PassingTimeTest {
     @Test
     void aClientThatHasJustGotSomethingIsNotIdle() {
         client.configure("timeout", "60");
-        try (Wire worker = Wire.to(node); Wire reader = Wire.to(node); Wire cache = Wire.to(node); Wire idle = Wire.to(node)) {
+        try (Connection worker = Connection.raw(node); Connection reader = Connection.raw(node); Connection cache = Connection.raw(node);
+                Connection idle = Connection.raw(node)) {
             worker.request("BLPOP", "jobs", "0");
             reader.request("XREAD", "BLOCK", "0", "STREAMS", "log", "$");
-            cache.ask("HELLO", "3");
-            cache.ask("CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", "k");
-            idle.ask("PING");
+            cache.cli("HELLO", "3");
+            cache.cli("CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", "k");
+            idle.cli("PING");
             await().until(() -> client.ask("INFO", "clients").text().contains("blocked_clients:2"));
             clock.advance(50_000);
             client.ask("SET", "k", "v");
             assertThat(cache.reply()).contains("invalidate");
-            try (Wire later = Wire.to(node)) {
-                later.ask("PING");
+            try (Connection later = Connection.raw(node)) {
+                later.cli("PING");
                 clock.advance(50_000);
                 client.ask("RPUSH", "jobs", "job");
                 client.ask("XADD", "log", "*", "f", "v");
@@ -131,22 +131,22 @@ class PassingTimeTest {
                 assertThat(reader.reply()).contains("log");
                 // all older clients were checked before this one was closed
                 assertThat(idle.rest()).isEmpty();
-                assertThat(cache.ask("PING")).isEqualTo("PONG");
+                assertThat(cache.cli("PING")).isEqualTo("PONG");
                 clock.advance(50_000);
                 client.ask("PING");
                 assertThat(later.rest()).isEmpty();
             }
-            assertThat(worker.ask("PING")).isEqualTo("PONG");
-            assertThat(reader.ask("PING")).isEqualTo("PONG");
+            assertThat(worker.cli("PING")).isEqualTo("PONG");
+            assertThat(reader.cli("PING")).isEqualTo("PONG");
         }
     }
 
     @Test
     void idleClientsAreClosedButMonitorsAreNot() {
         client.configure("timeout", "60");
-        try (Wire idle = Wire.to(node); Wire monitor = Wire.to(node); Wire half = Wire.to(node)) {
-            assertThat(idle.ask("PING")).isEqualTo("PONG");
-            assertThat(monitor.ask("MONITOR")).isEqualTo("OK");
+        try (Connection idle = Connection.raw(node); Connection monitor = Connection.raw(node); Connection half = Connection.raw(node)) {
+            assertThat(idle.cli("PING")).isEqualTo("PONG");
+            assertThat(monitor.cli("MONITOR")).isEqualTo("OK");
             half.send("*1\r\n$4\r\nPI");
             await().until(() -> client.ask("CLIENT", "LIST").text().contains(" qbuf=10 "));
             clock.advance(50_000);
@@ -168,7 +168,7 @@ class PassingTimeTest {
     @Test
     void aPauseEndsByItself() {
         client.ask("CLIENT", "PAUSE", "100000", "WRITE");
-        try (Wire writer = Wire.to(node)) {
+        try (Connection writer = Connection.raw(node)) {
             writer.request("SET", "a", "1");
             assertThat(writer.isSilent(30)).isTrue();
             clock.advance(100_001);
@@ -182,9 +182,9 @@ class PassingTimeTest {
         String line = client.ask("CLIENT", "INFO").text();
         assertThat(line).containsPattern(" age=4\\d ").contains(" idle=0 ");
         clock.advance(7_000);
-        try (Wire other = Wire.to(node)) {
-            assertThat(other.ask("CLIENT", "LIST", "ID", "1")).containsPattern(" idle=(7|8|9|[12]\\d) ");
-            assertThat(other.ask("CLIENT", "KILL", "MAXAGE", "30")).isEqualTo("(integer) 1");
+        try (Connection other = Connection.raw(node)) {
+            assertThat(other.cli("CLIENT", "LIST", "ID", "1")).containsPattern(" idle=(7|8|9|[12]\\d) ");
+            assertThat(other.cli("CLIENT", "KILL", "MAXAGE", "30")).isEqualTo("(integer) 1");
         }
     }
 }

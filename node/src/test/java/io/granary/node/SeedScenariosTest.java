@@ -3,13 +3,13 @@ package io.granary.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
+import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
@@ -31,12 +31,12 @@ class SeedScenariosTest {
     private static final String NOT_AN_INTEGER = "(error) ERR value is not an integer or out of range";
 
     private TestNode node;
-    private Wire client;
+    private Connection client;
 
     @BeforeAll
     void start() {
         node = TestNode.startExpiring();
-        client = Wire.to(node);
+        client = Connection.raw(node);
     }
 
     @AfterAll
@@ -47,7 +47,7 @@ class SeedScenariosTest {
 
     @BeforeEach
     void empty() {
-        client.ask("FLUSHALL");
+        client.cli("FLUSHALL");
     }
 
     // ---- A: commands ----
@@ -55,84 +55,84 @@ class SeedScenariosTest {
     @Test
     void a01SetThatExpires() {
         // time stands still in a transaction
-        client.ask("MULTI");
-        client.ask("SET", "k", "v", "PX", "100");
-        client.ask("GET", "k");
-        assertThat(client.ask("EXEC")).isEqualTo("1) OK\n2) \"v\"");
-        await().until(() -> client.ask("GET", "k").equals("(nil)"));
+        client.cli("MULTI");
+        client.cli("SET", "k", "v", "PX", "100");
+        client.cli("GET", "k");
+        assertThat(client.cli("EXEC")).isEqualTo("1) OK\n2) \"v\"");
+        await().until(() -> client.cli("GET", "k").equals("(nil)"));
     }
 
     @Test
     void a02TimeToLive() {
-        client.ask("MULTI");
-        client.ask("SET", "k", "v", "PX", "5000");
-        client.ask("TTL", "k");
-        assertThat(client.ask("EXEC")).isEqualTo("1) OK\n2) (integer) 5");
-        client.ask("SET", "forever", "v");
-        assertThat(client.ask("TTL", "missing")).isEqualTo("(integer) -2");
-        assertThat(client.ask("TTL", "forever")).isEqualTo("(integer) -1");
+        client.cli("MULTI");
+        client.cli("SET", "k", "v", "PX", "5000");
+        client.cli("TTL", "k");
+        assertThat(client.cli("EXEC")).isEqualTo("1) OK\n2) (integer) 5");
+        client.cli("SET", "forever", "v");
+        assertThat(client.cli("TTL", "missing")).isEqualTo("(integer) -2");
+        assertThat(client.cli("TTL", "forever")).isEqualTo("(integer) -1");
     }
 
     @Test
     void a03And04DeletingAndExisting() {
-        client.ask("SET", "a", "1");
-        client.ask("SET", "c", "1");
-        assertThat(client.ask("EXISTS", "a", "c", "d")).isEqualTo("(integer) 2");
-        assertThat(client.ask("EXISTS", "a", "a")).isEqualTo("(integer) 2");
-        assertThat(client.ask("EXISTS", "x")).isEqualTo("(integer) 0");
-        assertThat(client.ask("DEL", "a", "c", "d")).isEqualTo("(integer) 2");
-        assertThat(client.ask("GET", "a")).isEqualTo("(nil)");
+        client.cli("SET", "a", "1");
+        client.cli("SET", "c", "1");
+        assertThat(client.cli("EXISTS", "a", "c", "d")).isEqualTo("(integer) 2");
+        assertThat(client.cli("EXISTS", "a", "a")).isEqualTo("(integer) 2");
+        assertThat(client.cli("EXISTS", "x")).isEqualTo("(integer) 0");
+        assertThat(client.cli("DEL", "a", "c", "d")).isEqualTo("(integer) 2");
+        assertThat(client.cli("GET", "a")).isEqualTo("(nil)");
     }
 
     @Test
     void a05Incrementing() {
         for (int i = 1; i <= 3; i++) {
-            assertThat(client.ask("INCR", "n")).isEqualTo("(integer) " + i);
+            assertThat(client.cli("INCR", "n")).isEqualTo("(integer) " + i);
         }
-        assertThat(client.ask("GET", "n")).isEqualTo("\"3\"");
+        assertThat(client.cli("GET", "n")).isEqualTo("\"3\"");
         for (String value : List.of("text", "12345678901234567890123")) {
-            client.ask("SET", "no-number", value);
-            assertThat(client.ask("INCR", "no-number")).isEqualTo(NOT_AN_INTEGER);
-            assertThat(client.ask("GET", "no-number")).isEqualTo("\"" + value + "\"");
+            client.cli("SET", "no-number", value);
+            assertThat(client.cli("INCR", "no-number")).isEqualTo(NOT_AN_INTEGER);
+            assertThat(client.cli("GET", "no-number")).isEqualTo("\"" + value + "\"");
         }
     }
 
     @Test
     void a06Decrementing() {
         for (int i = 1; i <= 3; i++) {
-            assertThat(client.ask("DECR", "n")).isEqualTo("(integer) -" + i);
+            assertThat(client.cli("DECR", "n")).isEqualTo("(integer) -" + i);
         }
-        assertThat(client.ask("INCR", "n")).isEqualTo("(integer) -2");
-        assertThat(client.ask("DECR", "n")).isEqualTo("(integer) -3");
-        client.ask("SET", "n", "text");
-        assertThat(client.ask("DECR", "n")).isEqualTo(NOT_AN_INTEGER);
+        assertThat(client.cli("INCR", "n")).isEqualTo("(integer) -2");
+        assertThat(client.cli("DECR", "n")).isEqualTo("(integer) -3");
+        client.cli("SET", "n", "text");
+        assertThat(client.cli("DECR", "n")).isEqualTo(NOT_AN_INTEGER);
     }
 
     @Test
     void a07IncrementingByNumbers() {
-        assertThat(client.ask("INCRBY", "n", "10")).isEqualTo("(integer) 10");
-        assertThat(client.ask("INCRBY", "n", "10")).isEqualTo("(integer) 20");
-        assertThat(client.ask("INCRBY", "n", "-5")).isEqualTo("(integer) 15");
-        assertThat(client.ask("DECRBY", "n", "20")).isEqualTo("(integer) -5");
-        assertThat(client.ask("DECRBY", "n", "-6")).isEqualTo("(integer) 1");
-        assertThat(client.ask("INCRBY", "n", "1.5")).isEqualTo(NOT_AN_INTEGER);
-        client.ask("SET", "n", "text");
-        assertThat(client.ask("INCRBY", "n", "1")).isEqualTo(NOT_AN_INTEGER);
-        assertThat(client.ask("DECRBY", "n", "1")).isEqualTo(NOT_AN_INTEGER);
+        assertThat(client.cli("INCRBY", "n", "10")).isEqualTo("(integer) 10");
+        assertThat(client.cli("INCRBY", "n", "10")).isEqualTo("(integer) 20");
+        assertThat(client.cli("INCRBY", "n", "-5")).isEqualTo("(integer) 15");
+        assertThat(client.cli("DECRBY", "n", "20")).isEqualTo("(integer) -5");
+        assertThat(client.cli("DECRBY", "n", "-6")).isEqualTo("(integer) 1");
+        assertThat(client.cli("INCRBY", "n", "1.5")).isEqualTo(NOT_AN_INTEGER);
+        client.cli("SET", "n", "text");
+        assertThat(client.cli("INCRBY", "n", "1")).isEqualTo(NOT_AN_INTEGER);
+        assertThat(client.cli("DECRBY", "n", "1")).isEqualTo(NOT_AN_INTEGER);
     }
 
     @Test
     void a08Appending() {
-        assertThat(client.ask("APPEND", "k", "Hello")).isEqualTo("(integer) 5");
-        assertThat(client.ask("GET", "k")).isEqualTo("\"Hello\"");
-        assertThat(client.ask("APPEND", "k", " World")).isEqualTo("(integer) 11");
-        assertThat(client.ask("GET", "k")).isEqualTo("\"Hello World\"");
+        assertThat(client.cli("APPEND", "k", "Hello")).isEqualTo("(integer) 5");
+        assertThat(client.cli("GET", "k")).isEqualTo("\"Hello\"");
+        assertThat(client.cli("APPEND", "k", " World")).isEqualTo("(integer) 11");
+        assertThat(client.cli("GET", "k")).isEqualTo("\"Hello World\"");
     }
 
     @Test
     void a09ListingManyKeys() {
         for (int keys : List.of(2_000, 20_000)) {
-            client.ask("FLUSHALL");
+            client.cli("FLUSHALL");
             StringBuilder requests = new StringBuilder();
             for (int i = 0; i < keys; i++) {
                 requests.append("SET key").append(i).append(" v\r\n");
@@ -169,17 +169,17 @@ class SeedScenariosTest {
 
     @Test
     void f52SetWithoutExpiryEndsTheOldOne() {
-        client.ask("SET", "k", "v", "PX", "50");
-        client.ask("SET", "k", "v2");
-        assertThat(client.ask("PTTL", "k")).isEqualTo("(integer) -1");
-        client.ask("DEBUG", "SLEEP", "0.06");
-        assertThat(client.ask("GET", "k")).isEqualTo("\"v2\"");
+        client.cli("SET", "k", "v", "PX", "50");
+        client.cli("SET", "k", "v2");
+        assertThat(client.cli("PTTL", "k")).isEqualTo("(integer) -1");
+        client.cli("DEBUG", "SLEEP", "0.06");
+        assertThat(client.cli("GET", "k")).isEqualTo("\"v2\"");
     }
 
     @Test
     void f53KeysAndValuesKeepTheirBytes() {
         for (String text : List.of("007", "+5", "128", "200", "255", "40000", "4294967295", "-1", "", "\u0000\u00ff\r\n")) {
-            client.ask("SET", text, text);
+            client.cli("SET", text, text);
             client.request("GET", text);
             assertThat(client.frame().text()).isEqualTo(text);
         }
@@ -189,11 +189,11 @@ class SeedScenariosTest {
 
     @Test
     void f54ErrorsLeaveTheConnectionUsable() {
-        assertThat(client.ask("NOSUCH")).startsWith("(error) ERR unknown command 'NOSUCH'");
-        assertThat(client.ask("GET")).isEqualTo("(error) ERR wrong number of arguments for 'get' command");
-        assertThat(client.ask("SET", "k", "v", "PX", "soon")).isEqualTo(NOT_AN_INTEGER);
-        assertThat(client.ask("SET", "k", "v", "PX")).isEqualTo("(error) ERR syntax error");
-        assertThat(client.ask("PING")).isEqualTo("PONG");
+        assertThat(client.cli("NOSUCH")).startsWith("(error) ERR unknown command 'NOSUCH'");
+        assertThat(client.cli("GET")).isEqualTo("(error) ERR wrong number of arguments for 'get' command");
+        assertThat(client.cli("SET", "k", "v", "PX", "soon")).isEqualTo(NOT_AN_INTEGER);
+        assertThat(client.cli("SET", "k", "v", "PX")).isEqualTo("(error) ERR syntax error");
+        assertThat(client.cli("PING")).isEqualTo("PONG");
         client.send("PING\r\n".repeat(100));
         for (int i = 0; i < 100; i++) {
             assertThat(client.reply()).isEqualTo("PONG");
@@ -202,14 +202,14 @@ class SeedScenariosTest {
 
     @Test
     void f57ReadsOfTheWrongNodeAreRedirected() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(2); Wire one = Wire.to(cluster.node(0).port());
-                Wire other = Wire.to(cluster.node(1).port())) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2); Connection one = Connection.raw(cluster.node(0).port());
+                Connection other = Connection.raw(cluster.node(1).port())) {
             for (String key : List.of("a", "b", "c", "d")) {
                 int slot = Slot.of(key.getBytes(StandardCharsets.US_ASCII));
                 boolean first = slot < Slot.COUNT / 2;
                 EmbeddedNode owner = cluster.node(first ? 0 : 1);
-                assertThat((first ? one : other).ask("GET", key)).isEqualTo("(nil)");
-                assertThat((first ? other : one).ask("GET", key))
+                assertThat((first ? one : other).cli("GET", key)).isEqualTo("(nil)");
+                assertThat((first ? other : one).cli("GET", key))
                         .isEqualTo("(error) MOVED " + slot + " 127.0.0.1:" + owner.port());
             }
         }
@@ -218,7 +218,7 @@ class SeedScenariosTest {
     @Test
     void f59PatternsAreGlobs() {
         for (String key : List.of("foo", "fo", "faro", "hello", "hallo", "hxllo", "hllo", "ae", "a", "e", "b", "*", "x*")) {
-            client.ask("SET", key, "v");
+            client.cli("SET", key, "v");
         }
         assertThat(keys("f*o")).containsExactlyInAnyOrder("foo", "fo", "faro");
         assertThat(keys("h?llo")).containsExactlyInAnyOrder("hello", "hallo", "hxllo");
@@ -235,7 +235,7 @@ class SeedScenariosTest {
 
     @Test
     void f60WordsTypedIntoATerminal() {
-        try (Wire terminal = Wire.to(node)) {
+        try (Connection terminal = Connection.raw(node)) {
             assertThat(terminal.send("SET hello world\n").reply()).isEqualTo("OK");
             assertThat(terminal.send("GET hello\n").reply()).isEqualTo("\"world\"");
             assertThat(terminal.send("SET news \"Rust 2.0 released!\"\r\n").reply()).isEqualTo("OK");
@@ -246,7 +246,7 @@ class SeedScenariosTest {
             assertThat(terminal.send("AUTH mypassword\n").reply())
                     .startsWith("(error) ERR AUTH <password> called without any");
         }
-        try (TestNode locked = TestNode.startExpiring("--requirepass", "mypassword"); Wire terminal = Wire.to(locked)) {
+        try (TestNode locked = TestNode.startExpiring("--requirepass", "mypassword"); Connection terminal = Connection.raw(locked)) {
             assertThat(terminal.send("GET hello\n").reply()).isEqualTo("(error) NOAUTH Authentication required.");
             assertThat(terminal.send("AUTH wrong\n").reply()).startsWith("(error) WRONGPASS");
             assertThat(terminal.send("AUTH mypassword\n").reply()).isEqualTo("OK");
@@ -256,11 +256,11 @@ class SeedScenariosTest {
 
     @Test
     void f60TwoNodesAreJoined() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.unformed(2); Wire terminal = Wire.to(cluster.node(0).port());
-                Wire other = Wire.to(cluster.node(1).port())) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.unformed(2); Connection terminal = Connection.raw(cluster.node(0).port());
+                Connection other = Connection.raw(cluster.node(1).port())) {
             terminal.send("CLUSTERJOIN " + cluster.node(1).address() + "\n");
             assertThat(terminal.reply()).isEqualTo("OK");
-            for (Wire each : List.of(terminal, other)) {
+            for (Connection each : List.of(terminal, other)) {
                 await().until(() -> {
                     each.send(RequestEncoder.encode("CLUSTER", "NODES"));
                     String nodes = each.frame().text();

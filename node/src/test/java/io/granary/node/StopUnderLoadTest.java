@@ -3,8 +3,8 @@ package io.granary.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,8 +34,8 @@ class StopUnderLoadTest {
             List<CompletableFuture<Void>> clients = new ArrayList<>();
             try (TestNode node = TestNode.startExpiring("--io-threads", "2", "--cluster-enabled", clustered)) {
                 if (clustered.equals("yes")) {
-                    try (Wire operator = Wire.to(node)) {
-                        operator.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+                    try (Connection operator = Connection.raw(node)) {
+                        operator.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
                     }
                 }
                 for (int i = 0; i < CLIENTS; i++) {
@@ -49,7 +49,7 @@ class StopUnderLoadTest {
     }
 
     private static void hammer(TestNode node, AtomicInteger replies) {
-        try (Wire wire = Wire.to(node)) {
+        try (Connection wire = Connection.raw(node)) {
             for (int i = 0; ; i++) {
                 wire.request("SET", "key" + i % 1_000, "v".repeat(i % 3_000), "PX", "50").request("GET", "key" + i % 999)
                         .request("KEYS", "*9").request("CLUSTER", "INFO").request("INFO", "keyspace");

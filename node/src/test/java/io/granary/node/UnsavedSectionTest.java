@@ -6,7 +6,7 @@ import io.granary.node.config.BadValueException;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -16,6 +16,7 @@ import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.wire.BusDecoder;
 import io.granary.gossip.wire.BusEncoder;
 import io.granary.gossip.wire.BusFrame;
+import io.granary.slots.kit.RedisServer;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,11 +56,11 @@ final class RealPeersTest {
 
     @Test
     void redisServersAndWeFormOneClusterAndAgreeOnAFailure() throws Exception {
-        try (RedisServer one = new RedisServer(first, directory);
-                RedisServer two = new RedisServer(first + 1, directory);
+        try (RedisServer one = start(first);
+                RedisServer two = start(first + 1);
                 Bus bus = new Bus(ours)) {
             formCluster(one, two, bus);
-            String seen = one.ask("CLUSTER NODES");
+            String seen = ask(one, "CLUSTER NODES");
             String us = bus.view.myself().id() + " 127.0.0.1:" + ours + "@" + (ours + BUS_DISTANCE) + " master";
             assertTrue(seen.contains(us), seen);
             assertTrue(seen.contains("connected 10000-16383"), seen);
@@ -76,16 +77,16 @@ final class RealPeersTest {
 
     @Test
     void aReplicaOfRedisServerIsElectedWithOurVote() throws Exception {
-        try (RedisServer one = new RedisServer(first, directory);
-                RedisServer two = new RedisServer(first + 1, directory);
-                RedisServer replica = new RedisServer(first + 2, directory);
+        try (RedisServer one = start(first);
+                RedisServer two = start(first + 1);
+                RedisServer replica = start(first + 2);
                 Bus bus = new Bus(ours)) {
             formCluster(one, two, bus);
-            assertEquals("+OK", one.ask(meeting(first + 2)));
-            String primary = one.ask("CLUSTER MYID");
-            await("the replica knows its primary", () -> ask(replica, "CLUSTER REPLICATE " + primary).equals("+OK"));
+            assertEquals("OK", ask(one, meeting(first + 2)));
+            String primary = ask(one, "CLUSTER MYID");
+            await("the replica knows its primary", () -> ask(replica, "CLUSTER REPLICATE " + primary).equals("OK"));
             await("it is in step", () -> ask(replica, "INFO replication").contains("master_link_status:up"));
-            NodeId heir = new NodeId(replica.ask("CLUSTER MYID"));
+            NodeId heir = new NodeId(ask(replica, "CLUSTER MYID"));
             await("we see a replica", () -> bus.view.node(heir) != null && bus.view.node(heir).primary() != null);
             assertEquals(bus.view.node(new NodeId(primary)).shard(), bus.view.node(heir).shard());
             one.kill();
@@ -96,9 +97,9 @@ final class RealPeersTest {
 
     @Test
     void redisServersElectOurReplica() throws Exception {
-        try (RedisServer one = new RedisServer(first, directory);
-                RedisServer two = new RedisServer(first + 1, directory);
-                RedisServer three = new RedisServer(first + 2, directory);
+        try (RedisServer one = start(first);
+                RedisServer two = start(first + 1);
+                RedisServer three = start(first + 2);
                 Bus bus = new Bus(ours)) {
             followFirstOfThree(one, two, three, bus);
             one.kill();
@@ -113,9 +114,9 @@ final class RealPeersTest {
 
     @Test
     void weAndRedisServersHandOverToEachOther() throws Exception {
-        try (RedisServer one = new RedisServer(first, directory);
-                RedisServer two = new RedisServer(first + 1, directory);
-                RedisServer three = new RedisServer(first + 2, directory);
+        try (RedisServer one = start(first);
+                RedisServer two = start(first + 1);
+                RedisServer three = start(first + 2);
                 Bus bus = new Bus(ours)) {
             followFirstOfThree(one, two, three, bus);
             NodeId theirs = bus.view.owner(0).id();
@@ -126,7 +127,7 @@ final class RealPeersTest {
 
             // the servers cannot replicate from this machine, so their offset stays 0
             bus.status = new ReplicationStatus(0, 0, true, true);
-            await("they accept the order", () -> ask(one, "CLUSTER FAILOVER").equals("+OK"));
+            await("they accept the order", () -> ask(one, "CLUSTER FAILOVER").equals("OK"));
             await("we are replaced", () -> !bus.view.isMine(0) && bus.view.owner(0).id().equals(theirs));
             assertEquals(theirs, bus.view.myself().primary());
             await("writes go on", () -> !bus.paused);
@@ -136,15 +137,15 @@ final class RealPeersTest {
 
     private void followFirstOfThree(RedisServer one, RedisServer two, RedisServer three, Bus bus) throws Exception {
         bus.status = new ReplicationStatus(Long.MAX_VALUE, 0, true, true);
-        assertEquals("+OK", one.ask("CLUSTER ADDSLOTSRANGE 0 4999"));
-        assertEquals("+OK", two.ask("CLUSTER ADDSLOTSRANGE 5000 9999"));
-        assertEquals("+OK", three.ask("CLUSTER ADDSLOTSRANGE 10000 16383"));
+        assertEquals("OK", ask(one, "CLUSTER ADDSLOTSRANGE 0 4999"));
+        assertEquals("OK", ask(two, "CLUSTER ADDSLOTSRANGE 5000 9999"));
+        assertEquals("OK", ask(three, "CLUSTER ADDSLOTSRANGE 10000 16383"));
         for (int port : new int[] {ours, first + 1, first + 2}) {
-            assertEquals("+OK", one.ask(meeting(port)));
+            assertEquals("OK", ask(one, meeting(port)));
         }
         await("we know all", () -> bus.view.nodes().size() == 4 && bus.view.ok());
         await("they are content", () -> ok(one) && ok(two) && ok(three));
-        NodeId primary = new NodeId(one.ask("CLUSTER MYID"));
+        NodeId primary = new NodeId(ask(one, "CLUSTER MYID"));
         bus.give(new Input.Asked(1, new OperatorRequest.Replicate(primary.hex(), false)));
         String us = bus.view.myself().id().hex();
         for (RedisServer server : List.of(one, two, three)) {
@@ -157,11 +158,11 @@ final class RealPeersTest {
     }
 
     private void formCluster(RedisServer one, RedisServer two, Bus bus) throws Exception {
-        assertEquals("+OK", one.ask("CLUSTER ADDSLOTSRANGE 0 4999"));
-        assertEquals("+OK", two.ask("CLUSTER ADDSLOTSRANGE 5000 9999"));
+        assertEquals("OK", ask(one, "CLUSTER ADDSLOTSRANGE 0 4999"));
+        assertEquals("OK", ask(two, "CLUSTER ADDSLOTSRANGE 5000 9999"));
         bus.give(new Input.Asked(1, new OperatorRequest.AddSlots(IntStream.range(10000, 16384).toArray())));
-        assertEquals("+OK", one.ask(meeting(ours)));
-        assertEquals("+OK", one.ask(meeting(first + 1)));
+        assertEquals("OK", ask(one, meeting(ours)));
+        assertEquals("OK", ask(one, meeting(first + 1)));
         await("we know all", () -> bus.view.nodes().size() == 3 && bus.view.ok());
         await("they are content", () -> ok(one) && ok(two));
     }
@@ -192,12 +193,16 @@ final class RealPeersTest {
         return ask(redis, "CLUSTER INFO").contains("cluster_state:ok");
     }
 
+    /** Returns when the server listens. */
+    private RedisServer start(int port) throws IOException {
+        RedisServer server = RedisServer.inCluster(directory, port, "--cluster-port", Integer.toString(port + BUS_DISTANCE),
+                "--cluster-node-timeout", "1000");
+        server.connection();
+        return server;
+    }
+
     private static String ask(RedisServer redis, String command) {
-        try {
-            return redis.ask(command);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return redis.ask(command.split(" ")).text();
     }
 
     private static void await(String what, BooleanSupplier condition) throws InterruptedException {

@@ -8,8 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.SlotGrant;
-import io.granary.gossip.machine.RedisServer;
 import io.granary.slots.SlotSet;
+import io.granary.slots.kit.FreePorts;
+import io.granary.slots.kit.RedisServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -210,12 +211,13 @@ final class NodesFileTest {
     @Test
     @Tag("system")
     void redisServerReadsOurFile(@TempDir Path directory) throws Exception {
-        Files.write(directory.resolve("nodes-22252.conf"), TEXT);
-        try (RedisServer redis = new RedisServer(22252, directory)) {
-            assertEquals(ONE.hex(), redis.ask("CLUSTER MYID"));
-            String nodes = redis.ask("CLUSTER NODES");
+        int port = FreePorts.next();
+        Files.write(directory.resolve("nodes-" + port + ".conf"), TEXT);
+        try (RedisServer redis = RedisServer.inCluster(directory, port)) {
+            assertEquals(ONE.hex(), redis.ask("CLUSTER", "MYID").text());
+            String nodes = redis.ask("CLUSTER", "NODES").text();
             assertTrue(nodes.contains("0-2 5 16383 [1->-" + TWO + "] [150-<-" + TWO + "]"), nodes);
-            assertTrue(redis.ask("CLUSTER INFO").contains("cluster_current_epoch:12"));
+            assertTrue(redis.ask("CLUSTER", "INFO").text().contains("cluster_current_epoch:12"));
         }
     }
 

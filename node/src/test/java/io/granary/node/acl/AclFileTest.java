@@ -3,10 +3,10 @@ package io.granary.node.acl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,15 +35,15 @@ class AclFileTest {
     @Test
     void usersAreLoadedAtTheStartAndAgainWhenAsked() throws IOException {
         write("user ann on nopass ~a* +@all (+get ~b)", "", "user default on >pw ~* &* +@all");
-        try (LiveServer node = TestNode.startExpiring("--aclfile", file.toString()); Wire client = Wire.to(node)) {
-            assertThat(client.ask("GET", "a")).contains("NOAUTH");
-            assertThat(client.ask("AUTH", "pw")).isEqualTo("OK");
-            Wire ann = Wire.to(node);
-            assertThat(ann.ask("AUTH", "ann", "x")).isEqualTo("OK");
+        try (LiveServer node = TestNode.startExpiring("--aclfile", file.toString()); Connection client = Connection.raw(node)) {
+            assertThat(client.cli("GET", "a")).contains("NOAUTH");
+            assertThat(client.cli("AUTH", "pw")).isEqualTo("OK");
+            Connection ann = Connection.raw(node);
+            assertThat(ann.cli("AUTH", "ann", "x")).isEqualTo("OK");
             write("user bob on nopass +@all");
-            assertThat(client.ask("ACL", "LOAD")).isEqualTo("OK");
+            assertThat(client.cli("ACL", "LOAD")).isEqualTo("OK");
             assertThat(ann.rest()).isEmpty();
-            assertThat(client.ask("ACL", "LIST")).isEqualTo(
+            assertThat(client.cli("ACL", "LIST")).isEqualTo(
                     "1) \"user bob on nopass sanitize-payload resetchannels +@all\"\n"
                             + "2) \"user default on nopass sanitize-payload ~* &* +@all\"");
             ann.close();
@@ -53,15 +53,15 @@ class AclFileTest {
     @Test
     void anErrorInAnyLineChangesNothing() throws IOException {
         write("user ann on");
-        try (LiveServer node = Kind.GRANARY.start("--aclfile", file.toString()); Wire client = Wire.to(node)) {
+        try (LiveServer node = Kind.GRANARY.start("--aclfile", file.toString()); Connection client = Connection.raw(node)) {
             write("user bob on +nosuch -nothing", "user ann nonsense rubbish", "user bob on", "group x", "user c (+get");
-            assertThat(client.ask("ACL", "LOAD")).isEqualTo("(error) ERR "
+            assertThat(client.cli("ACL", "LOAD")).isEqualTo("(error) ERR "
                     + file + ":1: Error in applying operation '+nosuch': Unknown command or category name in ACL. "
                     + file + ":2: Syntax error. WARNING: Duplicate user 'bob' found on line 3. "
                     + file + ":4 should start with user keyword followed by the username. "
                     + file + ":5: Unmatched parenthesis in selector definition. "
                     + "WARNING: ACL errors detected, no change to the previously active ACL rules was performed");
-            assertThat(client.ask("ACL", "USERS")).isEqualTo("1) \"ann\"\n2) \"default\"");
+            assertThat(client.cli("ACL", "USERS")).isEqualTo("1) \"ann\"\n2) \"default\"");
         }
     }
 
@@ -70,20 +70,21 @@ class AclFileTest {
     void rulesMayTakeAwayWhatDoesNotExistHere() throws IOException {
         String rules = "user shop on nopass sanitize-payload ~shop:* resetchannels +@all -@dangerous -@timeseries -ts.create -newcommand|x";
         write(rules);
-        try (TestNode node = TestNode.start("--aclfile", file.toString()); Wire client = Wire.to(node)) {
-            assertThat(client.ask("ACL", "LIST")).contains(rules);
+        try (TestNode node = TestNode.start("--aclfile", file.toString()); Connection client = Connection.raw(node)) {
+            assertThat(client.cli("ACL", "LIST")).contains(rules);
             assertThat(node.log())
                     .contains("of the user 'shop' take away commands that do not exist here: -@timeseries -ts.create -newcommand|x");
-            assertThat(client.ask("ACL", "SAVE") + client.ask("ACL", "LOAD")).isEqualTo("OKOK");
-            assertThat(client.ask("ACL", "LIST")).contains(rules);
-            assertThat(client.ask("ACL", "SETUSER", "shop", "-@timeseries", "-ts.add")).isEqualTo("OK");
-            assertThat(client.ask("ACL", "DRYRUN", "shop", "GET", "shop:1")).isEqualTo("OK");
+            assertThat(client.cli("ACL", "SAVE") + client.cli("ACL", "LOAD")).isEqualTo("OKOK");
+            assertThat(client.cli("ACL", "LIST")).contains(rules);
+            assertThat(client.cli("ACL", "SETUSER", "shop", "-@timeseries", "-ts.add")).isEqualTo("OK");
+            assertThat(client.cli("ACL", "DRYRUN", "shop", "GET", "shop:1")).isEqualTo("OK");
             // what a client types may be a mistake
-            assertThat(client.ask("ACL", "SETUSER", "shop", "-flushal")).contains("Unknown command or category name in ACL");
-            assertThat(client.ask("ACL", "SETUSER", "shop", "+ts.create")).contains("Unknown command or category name in ACL");
+            assertThat(client.cli("ACL", "SETUSER", "shop", "-flushal")).contains("Unknown command or category name in ACL");
+            assertThat(client.cli("ACL", "SETUSER", "shop", "+ts.create")).contains("Unknown command or category name in ACL");
         }
-        try (TestNode node = TestNode.start("--user", "shop", "on", "+@all", "-@timeseries", "-ts.create"); Wire client = Wire.to(node)) {
-            assertThat(client.ask("ACL", "LIST")).contains("-@timeseries -ts.create");
+        try (TestNode node = TestNode.start("--user", "shop", "on", "+@all", "-@timeseries", "-ts.create");
+                Connection client = Connection.raw(node)) {
+            assertThat(client.cli("ACL", "LIST")).contains("-@timeseries -ts.create");
         }
     }
 
@@ -92,14 +93,14 @@ class AclFileTest {
         write();
         String[] directives = {"--aclfile", file.toString()};
         String list;
-        try (LiveServer node = Kind.GRANARY.start(directives); Wire client = Wire.to(node)) {
-            client.ask("ACL", "SETUSER", "ann", "on", ">pw", "%R~a*", "&c", "+@read", "-get", "+config|get", "(~x", "+set)");
-            client.ask("ACL", "SETUSER", "", "+select|0");
-            list = client.ask("ACL", "LIST");
-            assertThat(client.ask("ACL", "SAVE")).isEqualTo("OK");
+        try (LiveServer node = Kind.GRANARY.start(directives); Connection client = Connection.raw(node)) {
+            client.cli("ACL", "SETUSER", "ann", "on", ">pw", "%R~a*", "&c", "+@read", "-get", "+config|get", "(~x", "+set)");
+            client.cli("ACL", "SETUSER", "", "+select|0");
+            list = client.cli("ACL", "LIST");
+            assertThat(client.cli("ACL", "SAVE")).isEqualTo("OK");
         }
-        try (LiveServer node = Kind.GRANARY.start(directives); Wire client = Wire.to(node)) {
-            assertThat(client.ask("ACL", "LIST")).isEqualTo(list);
+        try (LiveServer node = Kind.GRANARY.start(directives); Connection client = Connection.raw(node)) {
+            assertThat(client.cli("ACL", "LIST")).isEqualTo(list);
         }
     }
 

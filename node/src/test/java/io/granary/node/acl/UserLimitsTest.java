@@ -3,10 +3,9 @@ package io.granary.node.acl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,18 +42,18 @@ class UserLimitsTest {
 
     @Test
     void furtherConnectionsAreRefused() {
-        try (Wire first = Wire.to(node); Wire second = Wire.to(node); Wire third = Wire.to(node)) {
-            assertThat(first.ask("AUTH", "shop", "secret")).isEqualTo("OK");
-            assertThat(first.ask("AUTH", "shop", "secret")).isEqualTo("OK");
-            assertThat(second.ask("AUTH", "shop", "wrong")).startsWith("(error) WRONGPASS");
-            assertThat(second.ask("AUTH", "shop", "secret")).isEqualTo("OK");
-            assertThat(third.ask("AUTH", "shop", "secret"))
+        try (Connection first = Connection.raw(node); Connection second = Connection.raw(node); Connection third = Connection.raw(node)) {
+            assertThat(first.cli("AUTH", "shop", "secret")).isEqualTo("OK");
+            assertThat(first.cli("AUTH", "shop", "secret")).isEqualTo("OK");
+            assertThat(second.cli("AUTH", "shop", "wrong")).startsWith("(error) WRONGPASS");
+            assertThat(second.cli("AUTH", "shop", "secret")).isEqualTo("OK");
+            assertThat(third.cli("AUTH", "shop", "secret"))
                     .isEqualTo("(error) ERR max number of clients of the user 'shop' reached");
             assertThat(third.rest()).isEmpty();
             assertThat(figures()).containsEntry("connected", "2").containsEntry("refused", "1");
-            assertThat(second.ask("RESET")).isEqualTo("RESET");
+            assertThat(second.cli("RESET")).isEqualTo("RESET");
             assertThat(figures()).containsEntry("connected", "1");
-            assertThat(second.ask("AUTH", "shop", "secret")).isEqualTo("OK");
+            assertThat(second.cli("AUTH", "shop", "secret")).isEqualTo("OK");
         }
         await().until(() -> figures().get("connected").equals("0"));
     }
@@ -62,26 +61,26 @@ class UserLimitsTest {
     @Test
     void aLimitOfTheDefaultUserAppliesWhenAClientConnects() {
         limit("default clients 2");
-        try (Wire second = Wire.to(node)) {
-            assertThat(second.ask("PING")).isEqualTo("PONG");
-            try (Wire third = Wire.to(node)) {
+        try (Connection second = Connection.raw(node)) {
+            assertThat(second.cli("PING")).isEqualTo("PONG");
+            try (Connection third = Connection.raw(node)) {
                 assertThat(third.rest()).isEqualTo("-ERR max number of clients of the user 'default' reached\r\n");
             }
             limit("default remove");
-            try (Wire third = Wire.to(node)) {
-                assertThat(third.ask("PING")).isEqualTo("PONG");
+            try (Connection third = Connection.raw(node)) {
+                assertThat(third.cli("PING")).isEqualTo("PONG");
             }
         }
     }
 
     @Test
     void furtherRequestsWaitForTheirTurn() {
-        try (Wire client = Wire.to(node); Wire other = Wire.to(node)) {
-            client.ask("AUTH", "shop", "secret");
+        try (Connection client = Connection.raw(node); Connection other = Connection.raw(node)) {
+            client.cli("AUTH", "shop", "secret");
             limit("shop ops 50");
             long start = System.nanoTime();
             for (int i = 1; i <= 55; i++) {
-                assertThat(client.ask("INCR", "a")).isEqualTo("(integer) " + i);
+                assertThat(client.cli("INCR", "a")).isEqualTo("(integer) " + i);
             }
             // A tenth of a second is free after a pause.
             assertThat(System.nanoTime() - start).isGreaterThan(900_000_000L);
@@ -89,7 +88,7 @@ class UserLimitsTest {
             limit("shop ops 1");
             client.request("INCR", "a").request("INCR", "a").request("INCR", "a").request("INCR", "a");
             client.request("INCR", "a");
-            assertThat(other.ask("PING")).isEqualTo("PONG");
+            assertThat(other.cli("PING")).isEqualTo("PONG");
             limit("shop ops 0");
             for (int i = 56; i <= 60; i++) {
                 assertThat(client.reply()).isEqualTo("(integer) " + i);

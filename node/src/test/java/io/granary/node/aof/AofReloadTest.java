@@ -7,7 +7,7 @@ import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;

@@ -13,7 +13,7 @@ import io.granary.node.process.StartFailure;
 import io.granary.node.simulation.Simulated;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -3,10 +3,9 @@ package io.granary.node.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -21,9 +20,9 @@ class ClientEvictionTest {
     private static final int MB = 1 << 20;
 
     /** A client that has sent the beginning of a request. */
-    private static Wire waiting(TestNode node, String name, int bytes) {
-        Wire client = Wire.to(node);
-        client.ask("CLIENT", "SETNAME", name);
+    private static Connection waiting(TestNode node, String name, int bytes) {
+        Connection client = Connection.raw(node);
+        client.cli("CLIENT", "SETNAME", name);
         try {
             client.send("*2\r\n$4\r\nECHO\r\n$" + 10 * MB + "\r\n" + "x".repeat(bytes));
         } catch (UncheckedIOException _) {
@@ -48,7 +47,7 @@ class ClientEvictionTest {
     @Test
     void aRequestThatExceedsTheLimitAloneEndsItsClient() {
         try (TestNode node = TestNode.start("--maxmemory-clients", "2mb"); Connection operator = node.connect();
-                Wire small = waiting(node, "small", MB / 4); Wire _ = waiting(node, "large", 3 * MB)) {
+                Connection small = waiting(node, "small", MB / 4); Connection _ = waiting(node, "large", 3 * MB)) {
             await().until(() -> evicted(operator) == 1);
             assertThat(names(operator)).containsExactly("small");
             small.send("x".repeat(MB / 4));
@@ -61,10 +60,11 @@ class ClientEvictionTest {
     @Test
     void thoseWithTheLargestBuffersGoFirstButNotProtectedOnes() {
         try (TestNode node = TestNode.start(); Connection operator = node.connect();
-                Wire kept = Wire.to(node); Wire _ = waiting(node, "first", MB / 2); Wire _ = waiting(node, "second", 2 * MB);
-                Wire _ = waiting(node, "third", 6 * MB)) {
-            kept.ask("CLIENT", "NO-EVICT", "ON");
-            kept.ask("CLIENT", "SETNAME", "kept");
+                Connection kept = Connection.raw(node); Connection _ = waiting(node, "first", MB / 2);
+                Connection _ = waiting(node, "second", 2 * MB);
+                Connection _ = waiting(node, "third", 6 * MB)) {
+            kept.cli("CLIENT", "NO-EVICT", "ON");
+            kept.cli("CLIENT", "SETNAME", "kept");
             kept.send("*2\r\n$4\r\nECHO\r\n$" + 10 * MB + "\r\n" + "x".repeat(6 * MB));
             await().until(() -> receivedBytes(operator) >= 14L * MB + MB / 2);
             assertThat(InfoText.of(operator, "memory").number("mem_clients_normal")).isGreaterThan(14L * MB);
@@ -80,7 +80,7 @@ class ClientEvictionTest {
     @Test
     void aPercentageIsOneOfMaxmemory() {
         try (TestNode node = TestNode.start("--maxmemory", "100mb", "--maxmemory-clients", "2%"); Connection operator = node.connect();
-                Wire _ = waiting(node, "small", MB / 4); Wire _ = waiting(node, "large", 5 * MB / 2)) {
+                Connection _ = waiting(node, "small", MB / 4); Connection _ = waiting(node, "large", 5 * MB / 2)) {
             await().until(() -> evicted(operator) == 1);
             assertThat(names(operator)).containsExactly("small");
         }
@@ -88,7 +88,8 @@ class ClientEvictionTest {
 
     @Test
     void unreadRepliesCountToo() {
-        try (TestNode node = TestNode.start("--maxmemory-clients", "8mb"); Connection operator = node.connect(); Wire slow = Wire.to(node)) {
+        try (TestNode node = TestNode.start("--maxmemory-clients", "8mb"); Connection operator = node.connect();
+                Connection slow = Connection.raw(node)) {
             operator.ask("SET", "k", "v".repeat(100_000));
             slow.send("GET k\r\n".repeat(500));
             await().until(() -> evicted(operator) == 1);

@@ -2,10 +2,9 @@ package io.granary.node.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,7 +26,7 @@ class EndlessReplyTest {
     @ValueSource(strings = {"HRANDFIELD h", "SRANDMEMBER s", "ZRANDMEMBER z"})
     void theLimitOfTheOutputEndsTheCommand(String command) {
         try (TestNode node = TestNode.start("--client-output-buffer-limit", "normal 2mb 0 0"); Connection other = node.connect();
-                Wire client = Wire.to(node)) {
+                Connection client = Connection.raw(node)) {
             fill(other);
             client.send(command + " " + ENDLESS + "\r\nSET later 1\r\n");
             assertThat(client.rest()).isEmpty();
@@ -40,7 +39,7 @@ class EndlessReplyTest {
     @Test
     void theOtherCommandsOfATransactionRun() {
         try (TestNode node = TestNode.start("--client-output-buffer-limit", "normal 2mb 0 0"); Connection other = node.connect();
-                Wire client = Wire.to(node)) {
+                Connection client = Connection.raw(node)) {
             fill(other);
             client.send("MULTI\r\nINCR n\r\nHRANDFIELD h " + ENDLESS + "\r\nINCR n\r\nEXEC\r\n");
             client.rest();

@@ -3,10 +3,9 @@ package io.granary.node.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -34,7 +33,7 @@ class SlowReaderTest {
 
     private static void askFor(int replies) {
         String value = "v".repeat(VALUE_BYTES);
-        try (TestNode node = TestNode.start(); Connection operator = node.connect(); Wire slow = Wire.to(node)) {
+        try (TestNode node = TestNode.start(); Connection operator = node.connect(); Connection slow = Connection.raw(node)) {
             operator.ask("SET", "k", value);
             slow.send("*2\r\n$3\r\nGET\r\n$1\r\nk\r\n".repeat(replies));
             await().until(() -> heldBytes(operator) > HELD_BYTES_LEAST && settled(operator));
@@ -45,7 +44,7 @@ class SlowReaderTest {
             for (int i = 0; i < replies; i++) {
                 assertThat(slow.frame().text().length()).isEqualTo(VALUE_BYTES);
             }
-            assertThat(slow.ask("PING")).isEqualTo("PONG");
+            assertThat(slow.cli("PING")).isEqualTo("PONG");
             assertThat(InfoText.of(operator, "commandstats").parts("cmdstat_get")).containsEntry("calls", "" + replies);
         }
     }
@@ -70,7 +69,7 @@ class SlowReaderTest {
     @Test
     void aSlowReaderDoesNotHoldUpTheOthersOfItsLoop() {
         try (TestNode node = TestNode.start("--io-threads", "1"); Connection operator = node.connect();
-                Wire slow = Wire.to(node)) {
+                Connection slow = Connection.raw(node)) {
             operator.ask("SET", "k", "v".repeat(VALUE_BYTES));
             slow.send("GET k\r\n".repeat(20_000));
             assertThat(operator.ask("ECHO", "quick").text()).isEqualTo("quick");
@@ -83,8 +82,8 @@ class SlowReaderTest {
     @Test
     void aMonitorThatDoesNotReadIsCutOff() {
         try (TestNode node = TestNode.start(); Connection operator = node.connect();
-                Wire monitor = Wire.to(node.port(), 4096); Wire busy = Wire.to(node)) {
-            monitor.ask("MONITOR");
+                Connection monitor = Connection.raw(node.port(), 4096); Connection busy = Connection.raw(node)) {
+            monitor.cli("MONITOR");
             String message = "m".repeat(50_000);
             for (int i = 0; i < 4_000 && disconnections(operator) == 0; i++) {
                 for (int j = 0; j < 20; j++) {

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.slots.tier.Programs;
-import io.granary.slots.transcript.Connection;
-import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.NewerServer;
+import io.granary.slots.kit.RedisServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,7 +21,7 @@ class ClientPortTest {
     void clientsAreToldTheAnnouncedPortsAsByValkey() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(
                         2, "--cluster-announce-client-port", "31", "--cluster-announce-client-tls-port", "41");
-                RedisServer valkey = RedisServer.run(Programs.installed("valkey-server/bin/valkey-server").toString(),
+                RedisServer valkey = RedisServer.run(NewerServer.VALKEY.path(),
                         "--cluster-enabled", "yes", "--cluster-announce-client-port", "32", "--cluster-announce-client-tls-port", "42");
                 Connection first = Connection.to(cluster.node(0).port());
                 Connection second = Connection.to(cluster.node(1).port())) {

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.Node;
 import io.granary.node.Surroundings;
 import io.granary.node.config.Configuration;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.log.NodeLog;
@@ -15,6 +14,7 @@ import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.StandalonePorts;
+import io.granary.slots.kit.Connection;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -30,23 +30,23 @@ class ClusterDatabasesTravelTest {
 
     /** Writes a string and a large list into each database. All keys lie in slot 0, beside one of the standalone server. */
     private static void fill(int port) {
-        try (Wire client = Wire.to(port)) {
+        try (Connection client = Connection.raw(port)) {
             for (int i = 0; i < 4; i++) {
-                client.ask("SELECT", Integer.toString(i));
-                assertThat(client.ask("SET", "{06S}", "db" + i)).isEqualTo("OK");
-                assertThat(client.ask("EVAL", "for i = 1, 3000 do redis.call('RPUSH', KEYS[1], 'element ' .. i) end", "1", "{06S}list"))
+                client.cli("SELECT", Integer.toString(i));
+                assertThat(client.cli("SET", "{06S}", "db" + i)).isEqualTo("OK");
+                assertThat(client.cli("EVAL", "for i = 1, 3000 do redis.call('RPUSH', KEYS[1], 'element ' .. i) end", "1", "{06S}list"))
                         .isEqualTo("(nil)");
             }
         }
     }
 
     private static void requireAll(int port) {
-        try (Wire client = Wire.to(port)) {
+        try (Connection client = Connection.raw(port)) {
             for (int i = 0; i < 4; i++) {
-                assertThat(client.ask("SELECT", Integer.toString(i))).isEqualTo("OK");
-                assertThat(client.ask("DBSIZE")).isEqualTo("(integer) 2");
-                assertThat(client.ask("GET", "{06S}")).isEqualTo("\"db" + i + "\"");
-                assertThat(client.ask("LLEN", "{06S}list")).isEqualTo("(integer) 3000");
+                assertThat(client.cli("SELECT", Integer.toString(i))).isEqualTo("OK");
+                assertThat(client.cli("DBSIZE")).isEqualTo("(integer) 2");
+                assertThat(client.cli("GET", "{06S}")).isEqualTo("\"db" + i + "\"");
+                assertThat(client.cli("LLEN", "{06S}list")).isEqualTo("(integer) 3000");
             }
         }
     }
@@ -65,22 +65,22 @@ class ClusterDatabasesTravelTest {
                 1, with("--appendonly", appendOnly, "--aof-use-rdb-preamble", preamble, "--save", "3600 1"))) {
             EmbeddedNode node = cluster.node(0);
             fill(node.port());
-            try (Wire standalone = Wire.to(StandalonePorts.open(node)); Wire operator = Wire.to(node.port())) {
-                assertThat(standalone.ask("SET", "own", "standalone")).isEqualTo("OK");
-                operator.ask("BGREWRITEAOF");
-                await().atMost(PATIENCE).until(() -> operator.ask("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
-                operator.ask("SELECT", "3");
-                operator.ask("SET", "late", "1");
-                operator.ask("DEL", "late");
-                await().atMost(PATIENCE).until(() -> appendOnly.equals("yes") || operator.ask("SAVE").equals("OK"));
+            try (Connection standalone = Connection.raw(StandalonePorts.open(node)); Connection operator = Connection.raw(node.port())) {
+                assertThat(standalone.cli("SET", "own", "standalone")).isEqualTo("OK");
+                operator.cli("BGREWRITEAOF");
+                await().atMost(PATIENCE).until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+                operator.cli("SELECT", "3");
+                operator.cli("SET", "late", "1");
+                operator.cli("DEL", "late");
+                await().atMost(PATIENCE).until(() -> appendOnly.equals("yes") || operator.cli("SAVE").equals("OK"));
             }
             node.stop();
             refuseFewerDatabases(cluster, appendOnly);
             node.start();
             cluster.awaitOk();
             requireAll(node.port());
-            try (Wire standalone = Wire.to(StandalonePorts.open(node))) {
-                assertThat(standalone.ask("KEYS", "*")).isEqualTo("1) \"own\"");
+            try (Connection standalone = Connection.raw(StandalonePorts.open(node))) {
+                assertThat(standalone.cli("KEYS", "*")).isEqualTo("1) \"own\"");
             }
         }
     }
@@ -108,27 +108,27 @@ class ClusterDatabasesTravelTest {
     @CsvSource({"0, yes", "1, yes", "1, no"})
     void aNodeStartsWithFewerDatabasesAfterTheKeysOfTheOthersWereDeleted(int index, String appendOnly) throws StartFailure {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 1, with("--appendonly", appendOnly, "--save", "3600 1"));
-                Wire client = Wire.to(cluster.node(0).port())) {
+                Connection client = Connection.raw(cluster.node(0).port())) {
             EmbeddedNode node = cluster.node(index);
-            client.ask("SET", "k", "stays");
-            client.ask("SELECT", "3");
-            client.ask("SET", "k", "v");
-            client.ask("DEL", "k");
-            assertThat(client.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
+            client.cli("SET", "k", "stays");
+            client.cli("SELECT", "3");
+            client.cli("SET", "k", "v");
+            client.cli("DEL", "k");
+            assertThat(client.cli("WAIT", "1", "0")).isEqualTo("(integer) 1");
             if (appendOnly.equals("yes")) {
                 rewrite(node.port());
             }
             node.stop();
             Node smaller = withThreeDatabases(cluster, node, appendOnly);
             smaller.start();
-            try (Wire same = Wire.to(node.port())) {
-                same.ask("READONLY");
-                await().atMost(PATIENCE).until(() -> same.ask("GET", "k").equals("\"stays\""));
+            try (Connection same = Connection.raw(node.port())) {
+                same.cli("READONLY");
+                await().atMost(PATIENCE).until(() -> same.cli("GET", "k").equals("\"stays\""));
                 if (index == 1) {
-                    client.ask("SELECT", "1");
-                    client.ask("SET", "k", "arrives");
-                    same.ask("SELECT", "1");
-                    await().atMost(PATIENCE).until(() -> same.ask("GET", "k").equals("\"arrives\""));
+                    client.cli("SELECT", "1");
+                    client.cli("SET", "k", "arrives");
+                    same.cli("SELECT", "1");
+                    await().atMost(PATIENCE).until(() -> same.cli("GET", "k").equals("\"arrives\""));
                 }
             } finally {
                 smaller.stop();
@@ -137,9 +137,9 @@ class ClusterDatabasesTravelTest {
     }
 
     private static void rewrite(int port) {
-        try (Wire operator = Wire.to(port)) {
-            await().atMost(PATIENCE).until(() -> operator.ask("BGREWRITEAOF").contains("started"));
-            await().atMost(PATIENCE).until(() -> operator.ask("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+        try (Connection operator = Connection.raw(port)) {
+            await().atMost(PATIENCE).until(() -> operator.cli("BGREWRITEAOF").contains("started"));
+            await().atMost(PATIENCE).until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
         }
     }
 
@@ -151,12 +151,12 @@ class ClusterDatabasesTravelTest {
             replica.stop();
             replica.start();
             cluster.awaitOk();
-            try (Wire client = Wire.to(cluster.node(0).port()); Wire operator = Wire.to(cluster.node(0).port())) {
-                client.ask("SELECT", "3");
-                client.ask("SET", "{06S}late", "1");
-                assertThat(operator.ask("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("(integer) 1");
-                client.ask("DEL", "{06S}late");
-                await().atMost(PATIENCE).until(() -> client.ask("WAIT", "1", "1000").equals("(integer) 1"));
+            try (Connection client = Connection.raw(cluster.node(0).port()); Connection operator = Connection.raw(cluster.node(0).port())) {
+                client.cli("SELECT", "3");
+                client.cli("SET", "{06S}late", "1");
+                assertThat(operator.cli("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("(integer) 1");
+                client.cli("DEL", "{06S}late");
+                await().atMost(PATIENCE).until(() -> client.cli("WAIT", "1", "1000").equals("(integer) 1"));
             }
             cluster.node(0).stop();
             await().until(() -> replica.view().myself().isPrimary());
@@ -174,20 +174,20 @@ class ClusterDatabasesTravelTest {
             AtomicBoolean writing = new AtomicBoolean(true);
             AtomicInteger written = new AtomicInteger();
             Thread writer = Thread.ofVirtual().start(() -> write(source.port(), target.port(), writing, written));
-            try (Wire operator = Wire.to(source.port())) {
+            try (Connection operator = Connection.raw(source.port())) {
                 await().atMost(PATIENCE).until(() -> written.get() > 100);
-                assertThat(operator.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", target.id().hex())).isEqualTo("OK");
+                assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", target.id().hex())).isEqualTo("OK");
                 await().atMost(PATIENCE).until(() -> source.view().owner(0).id().equals(target.id()));
                 int before = written.get();
                 await().atMost(PATIENCE).until(() -> written.get() > before + 100);
                 writing.set(false);
                 writer.join();
-                await().atMost(PATIENCE).until(() -> !operator.ask("INFO", "keyspace").contains("db"));
+                await().atMost(PATIENCE).until(() -> !operator.cli("INFO", "keyspace").contains("db"));
             }
-            try (Wire client = Wire.to(target.port())) {
-                client.ask("SELECT", "2");
-                assertThat(client.ask("LLEN", "{06S}written")).isEqualTo("(integer) " + written.get());
-                client.ask("DEL", "{06S}written");
+            try (Connection client = Connection.raw(target.port())) {
+                client.cli("SELECT", "2");
+                assertThat(client.cli("LLEN", "{06S}written")).isEqualTo("(integer) " + written.get());
+                client.cli("DEL", "{06S}written");
             }
             requireAll(target.port());
         }
@@ -195,12 +195,12 @@ class ClusterDatabasesTravelTest {
 
     /** Appends to a list in database 2, and goes to the other node when it is told so. */
     private static void write(int port, int next, AtomicBoolean writing, AtomicInteger written) {
-        try (Wire first = Wire.to(port); Wire second = Wire.to(next)) {
-            first.ask("SELECT", "2");
-            second.ask("SELECT", "2");
-            Wire client = first;
+        try (Connection first = Connection.raw(port); Connection second = Connection.raw(next)) {
+            first.cli("SELECT", "2");
+            second.cli("SELECT", "2");
+            Connection client = first;
             while (writing.get()) {
-                String reply = client.ask("RPUSH", "{06S}written", "x");
+                String reply = client.cli("RPUSH", "{06S}written", "x");
                 if (reply.startsWith("(error) MOVED")) {
                     client = second;
                 } else {
@@ -215,21 +215,21 @@ class ClusterDatabasesTravelTest {
     void aReplicaWithFewerDatabasesIsRefusedWhileTheOthersHaveKeys() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, FOUR);
                 EmbeddedCluster other = EmbeddedCluster.unformed(1, "--cluster-databases", "2");
-                Wire primary = Wire.to(cluster.node(0).port()); Wire replica = Wire.to(other.node(0).port())) {
-            primary.ask("SELECT", "2");
-            primary.ask("SET", "k", "v");
-            assertThat(replica.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(cluster.node(0).port()))).isEqualTo("OK");
-            await().atMost(PATIENCE).until(() -> replica.ask("CLUSTER", "REPLICATE", cluster.node(0).id().hex()).equals("OK"));
-            await().atMost(PATIENCE).until(() -> replica.ask("INFO", "replication").contains("master_link_status:down"));
-            assertThat(primary.ask("WAIT", "1", "500")).isEqualTo("(integer) 0");
-            assertThat(primary.ask("DEL", "k")).isEqualTo("(integer) 1");
-            await().atMost(PATIENCE).until(() -> replica.ask("INFO", "replication").contains("master_link_status:up"));
-            assertThat(primary.ask("SET", "k", "v")).contains("does not have database 2").contains("cluster-databases");
-            primary.ask("SELECT", "1");
-            assertThat(primary.ask("SET", "k", "v")).isEqualTo("OK");
-            assertThat(primary.ask("MOVE", "k", "3")).contains("does not have database 3");
-            assertThat(primary.ask("GET", "k")).isEqualTo("\"v\"");
-            assertThat(primary.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
+                Connection primary = Connection.raw(cluster.node(0).port()); Connection replica = Connection.raw(other.node(0).port())) {
+            primary.cli("SELECT", "2");
+            primary.cli("SET", "k", "v");
+            assertThat(replica.cli("CLUSTER", "MEET", "127.0.0.1", Integer.toString(cluster.node(0).port()))).isEqualTo("OK");
+            await().atMost(PATIENCE).until(() -> replica.cli("CLUSTER", "REPLICATE", cluster.node(0).id().hex()).equals("OK"));
+            await().atMost(PATIENCE).until(() -> replica.cli("INFO", "replication").contains("master_link_status:down"));
+            assertThat(primary.cli("WAIT", "1", "500")).isEqualTo("(integer) 0");
+            assertThat(primary.cli("DEL", "k")).isEqualTo("(integer) 1");
+            await().atMost(PATIENCE).until(() -> replica.cli("INFO", "replication").contains("master_link_status:up"));
+            assertThat(primary.cli("SET", "k", "v")).contains("does not have database 2").contains("cluster-databases");
+            primary.cli("SELECT", "1");
+            assertThat(primary.cli("SET", "k", "v")).isEqualTo("OK");
+            assertThat(primary.cli("MOVE", "k", "3")).contains("does not have database 3");
+            assertThat(primary.cli("GET", "k")).isEqualTo("\"v\"");
+            assertThat(primary.cli("WAIT", "1", "0")).isEqualTo("(integer) 1");
         }
     }
 
@@ -237,13 +237,13 @@ class ClusterDatabasesTravelTest {
     void aTargetWithFewerDatabasesDoesNotGetTheSlot() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, FOUR);
                 EmbeddedCluster other = EmbeddedCluster.unformed(1);
-                Wire source = Wire.to(cluster.node(0).port()); Wire target = Wire.to(other.node(0).port())) {
+                Connection source = Connection.raw(cluster.node(0).port()); Connection target = Connection.raw(other.node(0).port())) {
             fill(cluster.node(0).port());
-            target.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(cluster.node(0).port()));
+            target.cli("CLUSTER", "MEET", "127.0.0.1", Integer.toString(cluster.node(0).port()));
             String id = other.node(0).id().hex();
             await().atMost(PATIENCE).until(
-                    () -> source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", id).equals("OK"));
-            await().atMost(PATIENCE).until(() -> source.ask("CLUSTER", "GETSLOTMIGRATIONS").contains("failed"));
+                    () -> source.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", id).equals("OK"));
+            await().atMost(PATIENCE).until(() -> source.cli("CLUSTER", "GETSLOTMIGRATIONS").contains("failed"));
             requireAll(cluster.node(0).port());
         }
     }

@@ -5,9 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.RedisCli;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.FreePorts;
+import io.granary.slots.kit.RedisServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,20 +33,20 @@ final class MixedClusterTest {
     @TempDir
     Path directory;
 
-    private final List<RedisPeer> peers = new ArrayList<>();
+    private final List<RedisServer> peers = new ArrayList<>();
     private EmbeddedCluster ours;
 
     @BeforeEach
     void form() throws IOException {
         for (int i = 0; i < 3; i++) {
-            peers.add(RedisPeer.start(directory, NODE_TIMEOUT_MS));
+            peers.add(RedisServer.inCluster(directory, FreePorts.next(), "--cluster-node-timeout", Long.toString(NODE_TIMEOUT_MS)));
         }
         ours = EmbeddedCluster.unformed(3, "--cluster-node-timeout", Long.toString(NODE_TIMEOUT_MS));
-        peers.forEach(peer -> await().atMost(PATIENCE).until(() -> peer.ask("PING").startsWith("PONG")));
-        String created = RedisPeer.cli(Stream.of(
+        peers.forEach(peer -> peer.ask("PING"));
+        String created = RedisCli.run(Stream.of(
                         Stream.of("--cluster", "create"),
                         ours.nodes().stream().map(EmbeddedNode::address),
-                        peers.stream().map(RedisPeer::address),
+                        peers.stream().map(RedisServer::address),
                         Stream.of("--cluster-yes"))
                 .flatMap(words -> words)
                 .toArray(String[]::new));
@@ -54,7 +57,7 @@ final class MixedClusterTest {
 
     @AfterEach
     void end() {
-        peers.forEach(RedisPeer::close);
+        peers.forEach(RedisServer::close);
         if (ours != null) {
             ours.close();
         }
@@ -63,20 +66,20 @@ final class MixedClusterTest {
     @Test
     void itIsOneClusterToItsToolsAndClients() {
         for (String address : List.of(ours.node(0).address(), peers.getFirst().address())) {
-            assertThat(RedisPeer.cli("--cluster", "check", address))
+            assertThat(RedisCli.run("--cluster", "check", address))
                     .contains("[OK] All nodes agree about slots configuration.", "[OK] All 16384 slots covered.")
                     .doesNotContain("[ERR]", "[WARNING]");
         }
         String ourPort = Integer.toString(ours.node(1).port());
         for (int i = 0; i < 30; i++) {
-            assertThat(RedisPeer.cli("-c", "-p", ourPort, "SET", "key:" + i, "value:" + i)).startsWith("OK");
-            assertThat(peers.getFirst().ask("-c", "GET", "key:" + i)).startsWith("value:" + i);
+            assertThat(RedisCli.run("-c", "-p", ourPort, "SET", "key:" + i, "value:" + i)).startsWith("OK");
+            assertThat(RedisCli.run("-c", "-p", Integer.toString(peers.getFirst().port()), "GET", "key:" + i)).startsWith("value:" + i);
         }
-        assertThat(RedisPeer.cli(
+        assertThat(RedisCli.run(
                         "--cluster", "reshard", peers.getFirst().address(), "--cluster-yes", "--cluster-slots", "5",
                         "--cluster-from", ours.node(0).id().hex(), "--cluster-to", ours.node(2).id().hex()))
                 .contains("Moving slot 4 from");
-        await().atMost(PATIENCE).until(() -> RedisPeer.cli("--cluster", "check", peers.getLast().address())
+        await().atMost(PATIENCE).until(() -> RedisCli.run("--cluster", "check", peers.getLast().address())
                 .contains("[OK] All nodes agree about slots configuration."));
         assertThat(ours.node(2).view().isMine(4)).isTrue();
     }
@@ -84,23 +87,23 @@ final class MixedClusterTest {
     @Test
     void messagesReachTheSubscribersOfAllNodes() {
         List<Integer> ports = Stream.concat(
-                ours.nodes().stream().map(EmbeddedNode::port), peers.stream().map(RedisPeer::port)).toList();
-        List<Wire> subscribers = ports.stream().map(Wire::to).toList();
-        subscribers.forEach(each -> each.ask("SUBSCRIBE", "news"));
+                ours.nodes().stream().map(EmbeddedNode::port), peers.stream().map(RedisServer::port)).toList();
+        List<Connection> subscribers = ports.stream().map(Connection::raw).toList();
+        subscribers.forEach(each -> each.cli("SUBSCRIBE", "news"));
         for (int port : ports) {
             for (int length : new int[] {1, 3_000_000}) {
-                try (Wire publisher = Wire.to(port)) {
-                    assertThat(publisher.ask("PUBLISH", "news", port + "x".repeat(length))).isEqualTo("(integer) 1");
+                try (Connection publisher = Connection.raw(port)) {
+                    assertThat(publisher.cli("PUBLISH", "news", port + "x".repeat(length))).isEqualTo("(integer) 1");
                 }
                 subscribers.forEach(each -> assertThat(each.frame().items().get(2).text()).isEqualTo(port + "x".repeat(length)));
             }
         }
-        subscribers.forEach(Wire::close);
+        subscribers.forEach(Connection::close);
     }
 
     @Test
     void aRedisThatIsKilledHasFailedForAll() {
-        NodeId victim = new NodeId(peers.getLast().ask("CLUSTER", "MYID").trim());
+        NodeId victim = new NodeId(peers.getLast().ask("CLUSTER", "MYID").text());
         peers.getLast().kill();
         for (EmbeddedNode node : ours.nodes()) {
             await().atMost(PATIENCE).until(() -> node.view().node(victim).is(NodeFlag.FAIL));
@@ -120,12 +123,12 @@ final class MixedClusterTest {
         peers.forEach(MixedClusterTest::awaitOk);
     }
 
-    private static void awaitOk(RedisPeer peer) {
-        await().atMost(PATIENCE).until(() -> peer.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+    private static void awaitOk(RedisServer peer) {
+        await().atMost(PATIENCE).until(() -> peer.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));
     }
 
-    private static boolean hasFailed(RedisPeer peer, NodeId victim) {
-        return peer.ask("CLUSTER", "NODES").lines()
+    private static boolean hasFailed(RedisServer peer, NodeId victim) {
+        return peer.ask("CLUSTER", "NODES").text().lines()
                 .anyMatch(line -> line.startsWith(victim.hex()) && line.split(" ")[2].equals("master,fail"));
     }
 }

@@ -10,11 +10,10 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.wire.BusEncoder;
 import io.granary.gossip.wire.MessageFrame;
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.slots.SlotSet;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -39,10 +38,10 @@ class NewPeerTest {
                 TestNode node = TestNode.start(
                         "--cluster-enabled", "yes", "--cluster-announce-bus-port", Integer.toString(silent.getLocalPort()));
                 TestNode peer = TestNode.start("--cluster-enabled", "yes");
-                Connection admin = node.connect(); Connection peerAdmin = peer.connect(); Wire subscriber = Wire.to(node);
+                Connection admin = node.connect(); Connection peerAdmin = peer.connect(); Connection subscriber = Connection.raw(node);
                 Socket link = new Socket(InetAddress.getLoopbackAddress(), node.port() + BUS_PORT_OFFSET)) {
             String id = peerAdmin.ask("CLUSTER", "MYID").text();
-            subscriber.ask("SUBSCRIBE", "news");
+            subscriber.cli("SUBSCRIBE", "news");
             link.setSoTimeout(TIMEOUT_MS);
             link.getOutputStream().write(ping(new NodeId(id), peer.port()));
             assertThat(link.getInputStream().read()).as("the first byte of the pong").isEqualTo('R');

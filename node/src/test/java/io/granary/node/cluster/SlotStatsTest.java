@@ -3,10 +3,10 @@ package io.granary.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
+import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -22,14 +22,14 @@ class SlotStatsTest {
     private static final String NAME = Integer.toString(SLOT);
 
     private TestNode node;
-    private Wire client;
+    private Connection client;
 
     @BeforeEach
     void start() {
         node = TestNode.start("--cluster-enabled", "yes", "--cluster-require-full-coverage", "no", "--io-threads", "2");
-        client = Wire.to(node);
-        client.ask("CLUSTER", "ADDSLOTS", NAME, "7", "9");
-        await().until(() -> client.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+        client = Connection.raw(node);
+        client.cli("CLUSTER", "ADDSLOTS", NAME, "7", "9");
+        await().until(() -> client.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
         // a node resets the counters of a new slot at its next tick, or when it is asked for them
         figures();
     }
@@ -46,13 +46,13 @@ class SlotStatsTest {
 
     /** The figures of the slot, in the order of the reply: keys, time, bytes in, bytes out, memory. */
     private List<Long> figures() {
-        List<String> reply = client.ask("CLUSTER", "SLOT-STATS", "SLOTSRANGE", NAME, NAME).lines().toList();
+        List<String> reply = client.cli("CLUSTER", "SLOT-STATS", "SLOTSRANGE", NAME, NAME).lines().toList();
         assertThat(reply).hasSize(11);
         return List.of(1, 2, 3, 4, 5).stream().map(i -> Long.parseLong(reply.get(2 * i).replaceAll(".* ", ""))).toList();
     }
 
     private void ask(String... request) {
-        client.ask(request);
+        client.cli(request);
     }
 
     @Test
@@ -89,7 +89,7 @@ class SlotStatsTest {
         ask("GET", "{b}k");
         assertThat(figures().get(2)).isPositive();
         ask("CLUSTER", "DELSLOTS", NAME);
-        assertThat(client.ask("CLUSTER", "SLOT-STATS", "SLOTSRANGE", NAME, NAME)).isEqualTo("(empty array)");
+        assertThat(client.cli("CLUSTER", "SLOT-STATS", "SLOTSRANGE", NAME, NAME)).isEqualTo("(empty array)");
         ask("CLUSTER", "ADDSLOTS", NAME);
         assertThat(figures().subList(0, 4)).containsExactly(1L, 0L, 0L, 0L);
     }
@@ -110,7 +110,7 @@ class SlotStatsTest {
         request[0] = "CLUSTER";
         request[1] = "SLOT-STATS";
         System.arraycopy(how, 0, request, 2, how.length);
-        return client.ask(request).lines().filter(line -> line.matches("\\d+\\) 1\\) .*"))
+        return client.cli(request).lines().filter(line -> line.matches("\\d+\\) 1\\) .*"))
                 .map(line -> Integer.valueOf(line.replaceAll(".* ", ""))).toList();
     }
 
@@ -129,6 +129,6 @@ class SlotStatsTest {
             ORDERBY key-count ASC DESC    ; ERR Multiple filters of the same type are disallowed.
             """)
     void whatMakesNoSenseIsRefusedInValkeysWords(String arguments, String error) {
-        assertThat(client.ask(("CLUSTER SLOT-STATS " + arguments).split(" "))).isEqualTo("(error) " + error);
+        assertThat(client.cli(("CLUSTER SLOT-STATS " + arguments).split(" "))).isEqualTo("(error) " + error);
     }
 }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.Main;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,20 +30,20 @@ class ShutdownTest {
     @ValueSource(strings = {
         "SHUTDOWN", "SHUTDOWN NOSAVE", "shutdown nosave", "SHUTDOWN NOW NOSAVE FORCE", "SHUTDOWN FORCE NOW"})
     void itIsNotAnsweredAndNothingBehindItRuns(String request) {
-        try (TestNode node = TestNode.start(); Wire client = Wire.to(node); Wire other = Wire.to(node)) {
+        try (TestNode node = TestNode.start(); Connection client = Connection.raw(node); Connection other = Connection.raw(node)) {
             client.send("SET before 1\r\n" + request + "\r\nSET behind 1\r\n");
             assertThat(client.reply()).isEqualTo("OK");
             assertThat(client.isSilent(20)).isTrue();
             await().until(node::shutdownAsked);
-            assertThat(other.ask("EXISTS", "before")).isEqualTo("(integer) 1");
-            assertThat(other.ask("EXISTS", "behind")).isEqualTo("(integer) 0");
+            assertThat(other.cli("EXISTS", "before")).isEqualTo("(integer) 1");
+            assertThat(other.cli("EXISTS", "behind")).isEqualTo("(integer) 0");
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"SHUTDOWN NOSUCH", "SHUTDOWN SAVE NOSAVE", "SHUTDOWN ABORT", "SHUTDOWN NOW ABORT"})
     void whatMakesNoSenseIsRefused(String request) {
-        try (TestNode node = TestNode.start(); Wire client = Wire.to(node)) {
+        try (TestNode node = TestNode.start(); Connection client = Connection.raw(node)) {
             client.send(request + "\r\n");
             assertThat(client.reply()).startsWith("(error) ERR ");
             assertThat(node.shutdownAsked()).isFalse();
@@ -84,8 +84,8 @@ class ShutdownTest {
     void theProcessEndsWithItsNode() throws IOException, InterruptedException {
         int port = NodePorts.next();
         Process process = start(port);
-        try (Wire client = Wire.to(port)) {
-            assertThat(client.ask("SET", "a", "1")).isEqualTo("OK");
+        try (Connection client = Connection.raw(port)) {
+            assertThat(client.cli("SET", "a", "1")).isEqualTo("OK");
             client.request("SHUTDOWN", "NOSAVE");
             assertThat(client.rest()).isEmpty();
             awaitEnd(process);
@@ -98,9 +98,9 @@ class ShutdownTest {
     void aScriptIsEndedThatBecomesBusyOnlyLater() throws IOException, InterruptedException {
         int port = NodePorts.next();
         Process process = start(port, "--io-threads", "3", "--busy-reply-threshold", "1000");
-        try (Wire caller = Wire.to(port); Wire client = Wire.to(port)) {
+        try (Connection caller = Connection.raw(port); Connection client = Connection.raw(port)) {
             caller.request("EVAL", "while true do end", "0");
-            await().until(() -> client.ask("CLIENT", "LIST").contains(" cmd=eval "));
+            await().until(() -> client.cli("CLIENT", "LIST").contains(" cmd=eval "));
             client.request("SHUTDOWN", "NOSAVE");
             awaitEnd(process);
         } finally {

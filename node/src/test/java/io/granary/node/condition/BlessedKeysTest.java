@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.LiveServer;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
-import io.granary.node.kit.ClusterClient;
 import io.granary.node.kit.InfoText;
+import io.granary.node.kit.RedirectedClient;
 import io.granary.slots.Slot;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -49,7 +49,7 @@ class ClusterMemoryGroupsTest {
                 3, "--memory-group", "queue pattern queue:* limit 3mb cluster policy noeviction")) {
             await().until(() -> Math.abs(sum(cluster, node -> figure(node, "limit")) - LIMIT) < 3);
             assertThat(cluster.nodes()).allMatch(node -> figure(node, "limit") > LIMIT / 4);
-            try (ClusterClient client = new ClusterClient(cluster)) {
+            try (RedirectedClient client = new RedirectedClient(cluster)) {
                 for (int i = 0; i < 1_000; i++) {
                     assertThat(client.ask("SET", key(i), "v".repeat(1_000))).isNotNull();
                 }

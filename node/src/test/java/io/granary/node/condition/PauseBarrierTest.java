@@ -3,10 +3,9 @@ package io.granary.node.condition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.LateClock;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,31 +53,31 @@ class PauseBarrierTest {
     @Test
     void aBlockedClientClaimsNothingDuringThePause() {
         LateClock clock = new LateClock();
-        try (TestNode node = TestNode.startAt(clock); Wire operator = Wire.to(node); Wire blocked = Wire.to(node)) {
-            operator.ask("XADD", "stream", "1-0", "field", "a");
-            operator.ask("XGROUP", "CREATE", "stream", "group", "0");
-            operator.ask("XREADGROUP", "GROUP", "group", "alice", "STREAMS", "stream", ">");
+        try (TestNode node = TestNode.startAt(clock); Connection operator = Connection.raw(node); Connection blocked = Connection.raw(node)) {
+            operator.cli("XADD", "stream", "1-0", "field", "a");
+            operator.cli("XGROUP", "CREATE", "stream", "group", "0");
+            operator.cli("XREADGROUP", "GROUP", "group", "alice", "STREAMS", "stream", ">");
             blocked.request("XREADGROUP", "GROUP", "group", "bob", "BLOCK", "0", "CLAIM", "60000", "STREAMS", "stream", ">");
-            await().until(() -> operator.ask("INFO", "clients").contains("blocked_clients:1"));
-            assertThat(operator.ask("CLIENT", "PAUSE", "3600000", "WRITE")).isEqualTo("OK");
+            await().until(() -> operator.cli("INFO", "clients").contains("blocked_clients:1"));
+            assertThat(operator.cli("CLIENT", "PAUSE", "3600000", "WRITE")).isEqualTo("OK");
             clock.advance(60_000);
             long dueMs = idleMs(operator);
             await().until(() -> idleMs(operator) > dueMs + 300);
-            operator.ask("CLIENT", "UNPAUSE");
+            operator.cli("CLIENT", "UNPAUSE");
             assertThat(blocked.reply()).contains("\"1-0\"");
         }
     }
 
     /** How long the entry of alice has waited. */
-    private static long idleMs(Wire operator) {
-        String pending = operator.ask("XPENDING", "stream", "group", "-", "+", "1", "alice");
+    private static long idleMs(Connection operator) {
+        String pending = operator.cli("XPENDING", "stream", "group", "-", "+", "1", "alice");
         return Long.parseLong(pending.replaceFirst("(?s).*3\\) \\(integer\\) (\\d+).*", "$1"));
     }
 
     /** Increments a key. One in four increments is in a transaction, which takes its own locks. */
     private static void write(TestNode node, String key, AtomicBoolean ended) {
         String increment = "INCR " + key + "\r\n";
-        try (Wire wire = Wire.to(node)) {
+        try (Connection wire = Connection.raw(node)) {
             while (!ended.get()) {
                 wire.send(increment.repeat(3) + "MULTI\r\n" + increment + "EXEC\r\n");
                 for (int i = 0; i < 6; i++) {

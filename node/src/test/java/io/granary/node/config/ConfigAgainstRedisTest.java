@@ -3,7 +3,9 @@ package io.granary.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.NewerServer;
+import io.granary.slots.kit.FreePorts;
+import io.granary.slots.kit.NewerServer;
+import io.granary.slots.kit.RedisServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -62,7 +64,14 @@ class ConfigAgainstRedisTest {
     private Configuration ours;
 
     private RedisServer start(String... arguments) throws IOException {
-        return RedisServer.start(folder, Files.writeString(folder.resolve("redis.conf"), ""), arguments);
+        return start(Files.writeString(folder.resolve("redis.conf"), ""), arguments);
+    }
+
+    private RedisServer start(Path file, String... arguments) throws IOException {
+        int port = FreePorts.next();
+        List<String> all = new ArrayList<>(List.of(file.toString(), "--bind", "127.0.0.1", "--port", Integer.toString(port)));
+        all.addAll(List.of(arguments));
+        return RedisServer.launch(RedisServer.REDIS, folder, port, all);
     }
 
     private static Map<String, String> get(RedisServer redis, String pattern) {
@@ -174,7 +183,7 @@ class ConfigAgainstRedisTest {
         String[] pairs = {"maxmemory-clients", "5%", "timeout", "9", "appendfsync", "no", "save", "900 9",
                 "masterauth", "a\"\\\n\u0001\u00ffz", "proto-max-bulk-len", "3mb", "cluster-announce-ip", "1.2.3.4",
                 "shutdown-on-sigint", "now force"};
-        try (RedisServer redis = RedisServer.start(folder, theirs, "--dir", folder.toString())) {
+        try (RedisServer redis = start(theirs, "--dir", folder.toString())) {
             ours = Configuration.of(ServerArguments.of(mine.toString(), "--bind", "127.0.0.1", "--port",
                     get(redis, "port").get("port"), "--dir", folder.toString()), InputStream.nullInputStream());
             for (int i = 0; i < pairs.length; i += 2) {

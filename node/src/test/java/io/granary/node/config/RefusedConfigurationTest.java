@@ -1,14 +1,21 @@
 package io.granary.node.config;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.slots.tier.Programs;
+import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -72,19 +79,36 @@ class RefusedConfigurationTest {
     private void compare(Map<String, List<String>> runs) throws Exception {
         SoftAssertions softly = new SoftAssertions();
         try (ExecutorService pool = Executors.newFixedThreadPool(AT_ONCE)) {
-            Map<String, Future<RedisServer.Run>> started = new LinkedHashMap<>();
+            Map<String, Future<Run>> started = new LinkedHashMap<>();
             for (Map.Entry<String, List<String>> run : runs.entrySet()) {
                 Path own = Files.createTempDirectory(folder, "run");
-                started.put(run.getKey(), pool.submit(() -> RedisServer.refusing(own, run.getValue())));
+                started.put(run.getKey(), pool.submit(() -> refusedByRedis(own, run.getValue())));
             }
-            for (Map.Entry<String, Future<RedisServer.Run>> run : started.entrySet()) {
-                RedisServer.Run redis = run.getValue().get();
+            for (Map.Entry<String, Future<Run>> run : started.entrySet()) {
+                Run redis = run.getValue().get();
                 softly.assertThat(redis.status()).as(run.getKey()).isEqualTo(1);
                 softly.assertThat(ours(runs.get(run.getKey()))).as(run.getKey())
                         .isEqualTo(redis.errors().replaceFirst("\\(Redis [0-9.]+\\)", "(Redis 7.4.1)"));
             }
         }
         softly.assertAll();
+    }
+
+    /** The exit status and the error output of a process. */
+    private record Run(int status, String errors) {}
+
+    private static Run refusedByRedis(Path folder, List<String> arguments) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(arguments);
+        command.addFirst(Programs.find("redis-server").toString());
+        Path errors = folder.resolve("stderr");
+        Process process = new ProcessBuilder(command).directory(folder.toFile())
+                .redirectOutput(folder.resolve("stdout").toFile()).redirectError(errors.toFile()).start();
+        try {
+            assertThat(process.waitFor(30, TimeUnit.SECONDS)).as("redis-server refuses %s", arguments).isTrue();
+        } finally {
+            process.destroyForcibly();
+        }
+        return new Run(process.exitValue(), Files.readString(errors, StandardCharsets.ISO_8859_1));
     }
 
     private static String ours(List<String> arguments) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.EitherServer;
+import io.granary.slots.kit.Connection;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -19,22 +20,22 @@ class BlockingGroupsTest extends WithWaitingClients {
 
     @BeforeEach
     void createGroup() {
-        assertThat(writer.ask("XGROUP", "CREATE", "stream", "group", "$", "MKSTREAM")).isEqualTo("OK");
+        assertThat(writer.cli("XGROUP", "CREATE", "stream", "group", "$", "MKSTREAM")).isEqualTo("OK");
     }
 
-    private Wire reads(String consumer) {
+    private Connection reads(String consumer) {
         return waits("XREADGROUP", "GROUP", "group", consumer, "COUNT", "1", "BLOCK", "0", "STREAMS", "stream", ">");
     }
 
     @Test
     void eachEntryGoesToOneConsumerInTheOrderInWhichTheyCame() {
-        Wire first = reads("alice");
-        Wire second = reads("bob");
-        writer.ask("XADD", "stream", "1-0", "field", "a");
+        Connection first = reads("alice");
+        Connection second = reads("bob");
+        writer.cli("XADD", "stream", "1-0", "field", "a");
         assertThat(first.reply()).contains("\"1-0\"").contains("\"a\"");
-        writer.ask("XADD", "stream", "2-0", "field", "b");
+        writer.cli("XADD", "stream", "2-0", "field", "b");
         assertThat(second.reply()).contains("\"2-0\"").contains("\"b\"");
-        assertThat(writer.ask("XPENDING", "stream", "group")).isEqualTo("""
+        assertThat(writer.cli("XPENDING", "stream", "group")).isEqualTo("""
                 1) (integer) 2
                 2) "1-0"
                 3) "2-0"
@@ -46,20 +47,20 @@ class BlockingGroupsTest extends WithWaitingClients {
 
     @Test
     void anEntryThatAnotherGroupHasReadStillComes() {
-        writer.ask("XGROUP", "CREATE", "stream", "other", "0");
-        Wire client = reads("alice");
-        Wire other = waits("XREADGROUP", "GROUP", "other", "bob", "NOACK", "BLOCK", "0", "STREAMS", "stream", ">");
-        writer.ask("XADD", "stream", "1-0", "field", "a");
+        writer.cli("XGROUP", "CREATE", "stream", "other", "0");
+        Connection client = reads("alice");
+        Connection other = waits("XREADGROUP", "GROUP", "other", "bob", "NOACK", "BLOCK", "0", "STREAMS", "stream", ">");
+        writer.cli("XADD", "stream", "1-0", "field", "a");
         assertThat(client.reply()).contains("\"1-0\"");
         assertThat(other.reply()).contains("\"1-0\"");
-        assertThat(writer.ask("XPENDING", "stream", "other")).startsWith("1) (integer) 0");
+        assertThat(writer.cli("XPENDING", "stream", "other")).startsWith("1) (integer) 0");
     }
 
     @Test
     void allConsumersOfAGroupLearnThatItHasEnded() {
-        List<Wire> clients = List.of(reads("alice"), reads("bob"), reads("carol"));
-        writer.ask("XADD", "stream", "1-0", "field", "a");
-        writer.ask("XGROUP", "DESTROY", "stream", "group");
+        List<Connection> clients = List.of(reads("alice"), reads("bob"), reads("carol"));
+        writer.cli("XADD", "stream", "1-0", "field", "a");
+        writer.cli("XGROUP", "DESTROY", "stream", "group");
         assertThat(clients.get(0).reply()).contains("\"1-0\"");
         assertThat(clients.get(1).reply()).matches(GONE);
         assertThat(clients.get(2).reply()).matches(GONE);
@@ -67,8 +68,8 @@ class BlockingGroupsTest extends WithWaitingClients {
 
     @Test
     void theWaitEndsWithTheGroup() {
-        Wire client = reads("alice");
-        writer.ask("XGROUP", "DESTROY", "stream", "group");
+        Connection client = reads("alice");
+        writer.cli("XGROUP", "DESTROY", "stream", "group");
         assertThat(client.reply()).matches(GONE);
     }
 
@@ -76,36 +77,36 @@ class BlockingGroupsTest extends WithWaitingClients {
     void theWaitEndsWithTheKey() {
         for (String[] removal : new String[][] {
                 {"DEL", "stream"}, {"UNLINK", "stream"}, {"RENAME", "stream", "other"}, {"FLUSHALL"}, {"SET", "stream", "text"}}) {
-            Wire client = reads("alice");
-            writer.ask(removal);
+            Connection client = reads("alice");
+            writer.cli(removal);
             assertThat(client.reply()).as(removal[0]).matches(GONE);
-            writer.ask("DEL", "stream");
+            writer.cli("DEL", "stream");
             createGroup();
         }
     }
 
     @Test
     void theWaitEndsWhenTheKeyExpires() {
-        Wire client = reads("alice");
-        writer.ask("PEXPIRE", "stream", "100");
+        Connection client = reads("alice");
+        writer.cli("PEXPIRE", "stream", "100");
         // On the servers of these tests, keys only expire when a client looks them up.
-        await().until(() -> writer.ask("EXISTS", "stream").equals("(integer) 0"));
+        await().until(() -> writer.cli("EXISTS", "stream").equals("(integer) 0"));
         assertThat(client.reply()).matches(GONE);
     }
 
     @Test
     void theWaitEndsInTime() {
-        Wire client = Wire.to(server);
+        Connection client = Connection.raw(server);
         waiting.add(client);
-        assertThat(client.ask("XREADGROUP", "GROUP", "group", "alice", "BLOCK", "10", "STREAMS", "stream", ">")).isEqualTo("(nil)");
-        assertThat(client.ask("PING")).isEqualTo("PONG");
+        assertThat(client.cli("XREADGROUP", "GROUP", "group", "alice", "BLOCK", "10", "STREAMS", "stream", ">")).isEqualTo("(nil)");
+        assertThat(client.cli("PING")).isEqualTo("PONG");
     }
 
     @Test
     void aClientThatIsGoneGetsNoEntry() {
         reads("alice").close();
         await().until(() -> blocked() == 0);
-        writer.ask("XADD", "stream", "1-0", "field", "a");
-        assertThat(writer.ask("XPENDING", "stream", "group")).startsWith("1) (integer) 0");
+        writer.cli("XADD", "stream", "1-0", "field", "a");
+        assertThat(writer.cli("XPENDING", "stream", "group")).startsWith("1) (integer) 0");
     }
 }

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.LiveServer;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -27,9 +27,9 @@ class BlockingRedirectsTest {
     private LiveServer.Kind kind;
 
     /** Sends a request, and returns when its client is blocked. */
-    private static Wire waits(LiveServer server, Connection asking, String... request) {
+    private static Connection waits(LiveServer server, Connection asking, String... request) {
         long before = InfoText.of(asking, "clients").number("blocked_clients");
-        Wire client = Wire.to(server).request(request);
+        Connection client = Connection.raw(server).request(request);
         await().until(() -> InfoText.of(asking, "clients").number("blocked_clients") == before + 1);
         return client;
     }
@@ -41,9 +41,9 @@ class BlockingRedirectsTest {
             one.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(target.port()));
             await().until(() -> two.ask("CLUSTER", "INFO").text().contains("cluster_state:ok")
                     && one.ask("CLUSTER", "INFO").text().contains("cluster_known_nodes:2"));
-            try (Wire list = waits(source, one, "BLPOP", "{a}list", "0");
-                    Wire sortedSet = waits(source, one, "BZPOPMIN", "{a}zset", "100");
-                    Wire stays = waits(source, one, "BLPOP", "{b}list", "0")) {
+            try (Connection list = waits(source, one, "BLPOP", "{a}list", "0");
+                    Connection sortedSet = waits(source, one, "BZPOPMIN", "{a}zset", "100");
+                    Connection stays = waits(source, one, "BLPOP", "{b}list", "0")) {
                 String targetId = two.ask("CLUSTER", "MYID").text();
                 two.ask("CLUSTER", "SETSLOT", "15495", "IMPORTING", one.ask("CLUSTER", "MYID").text());
                 one.ask("CLUSTER", "SETSLOT", "15495", "MIGRATING", targetId);
@@ -52,7 +52,7 @@ class BlockingRedirectsTest {
                 String moved = "(error) MOVED 15495 127.0.0.1:" + target.port();
                 assertThat(list.reply()).isEqualTo(moved);
                 assertThat(sortedSet.reply()).isEqualTo(moved);
-                assertThat(list.ask("PING")).isEqualTo("PONG");
+                assertThat(list.cli("PING")).isEqualTo("PONG");
                 one.ask("RPUSH", "{b}list", "element");
                 assertThat(stays.reply()).contains("element");
             }
@@ -62,12 +62,12 @@ class BlockingRedirectsTest {
     @Test
     void aClientHearsThatTheClusterIsDown() {
         try (LiveServer server = kind.startOwningAllSlots(); Connection asking = server.connect();
-                Wire client = waits(server, asking, "BLMOVE", "{a}1", "{a}2", "LEFT", "LEFT", "0")) {
+                Connection client = waits(server, asking, "BLMOVE", "{a}1", "{a}2", "LEFT", "LEFT", "0")) {
             asking.ask("CLUSTER", "DELSLOTS", "0");
             assertThat(client.reply()).isEqualTo("(error) CLUSTERDOWN The cluster is down");
             asking.ask("CONFIG", "SET", "cluster-require-full-coverage", "no");
             await().until(() -> asking.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));
-            try (Wire other = waits(server, asking, "BLPOP", "{a}1", "0")) {
+            try (Connection other = waits(server, asking, "BLPOP", "{a}1", "0")) {
                 asking.ask("CLUSTER", "DELSLOTS", "15495");
                 assertThat(other.reply()).isEqualTo("(error) CLUSTERDOWN Hash slot not served");
             }
@@ -77,7 +77,7 @@ class BlockingRedirectsTest {
     @Test
     void aNewReplicaDisconnectsItsBlockedClients() {
         try (LiveServer server = kind.start(); LiveServer primary = kind.start(); Connection asking = server.connect();
-                Wire client = waits(server, asking, "BLPOP", "list", "0")) {
+                Connection client = waits(server, asking, "BLPOP", "list", "0")) {
             asking.ask("REPLICAOF", "127.0.0.1", Integer.toString(primary.port()));
             assertThat(client.rest()).isEqualTo(FORCED);
         }
@@ -88,9 +88,9 @@ class BlockingRedirectsTest {
         try (LiveServer primary = kind.startOwningAllSlots(AT_ONCE); LiveServer replica = kind.start("--cluster-enabled", "yes");
                 Connection one = primary.connect(); Connection two = replica.connect()) {
             follow(one, two, primary);
-            try (Wire reader = readsFromReplica(replica, two, "XREAD", "BLOCK", "0", "STREAMS", "s", "0");
-                    Wire late = Wire.to(replica)) {
-                assertThat(late.ask("READONLY")).isEqualTo("OK");
+            try (Connection reader = readsFromReplica(replica, two, "XREAD", "BLOCK", "0", "STREAMS", "s", "0");
+                    Connection late = Connection.raw(replica)) {
+                assertThat(late.cli("READONLY")).isEqualTo("OK");
                 late.request("XREAD", "BLOCK", "300", "STREAMS", "other", "0");
                 one.ask("XADD", "s", "1-1", "field", "value");
                 assertThat(reader.reply()).contains("\"1-1\"");
@@ -107,10 +107,10 @@ class BlockingRedirectsTest {
                 && replica.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));
     }
 
-    private static Wire readsFromReplica(LiveServer replica, Connection asking, String... request) {
+    private static Connection readsFromReplica(LiveServer replica, Connection asking, String... request) {
         long before = InfoText.of(asking, "clients").number("blocked_clients");
-        Wire client = Wire.to(replica);
-        assertThat(client.ask("READONLY")).isEqualTo("OK");
+        Connection client = Connection.raw(replica);
+        assertThat(client.cli("READONLY")).isEqualTo("OK");
         client.request(request);
         await().until(() -> InfoText.of(asking, "clients").number("blocked_clients") == before + 1);
         return client;
@@ -126,7 +126,7 @@ class BlockingRedirectsTest {
             await().until(() -> two.ask("INFO", "replication").text().contains("master_link_status:up"));
             // a primary ignores the failover of a node that it does not know as its replica yet
             await().until(() -> one.ask("CLUSTER", "REPLICAS", id).items().size() == 1);
-            try (Wire client = waits(primary, one, "BLPOP", "list", "0")) {
+            try (Connection client = waits(primary, one, "BLPOP", "list", "0")) {
                 await().until(() -> two.ask("CLUSTER", "FAILOVER").text().equals("OK"));
                 assertThat(client.rest()).isEqualTo(FORCED);
             }

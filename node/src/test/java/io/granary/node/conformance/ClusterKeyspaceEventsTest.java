@@ -8,7 +8,7 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -23,17 +23,17 @@ class ClusterKeyspaceEventsTest {
     /** One key for each of the three primaries. */
     private static final List<String> KEYS = List.of("{b}", "{c}", "{a}");
 
-    private static String texts(Wire subscriber) {
+    private static String texts(Connection subscriber) {
         return String.join(" ", subscriber.frame().items().stream().map(item -> item.text()).toList());
     }
 
     /** Sets a key on each primary until the subscriber gets the event. From then on, all primaries know the subscription. */
-    private static void awaitInterest(EmbeddedCluster cluster, Wire subscriber) {
+    private static void awaitInterest(EmbeddedCluster cluster, Connection subscriber) {
         for (int i = 0; i < KEYS.size(); i++) {
             String probe = KEYS.get(i) + "probe";
-            try (Wire writer = Wire.to(cluster.node(i).port())) {
+            try (Connection writer = Connection.raw(cluster.node(i).port())) {
                 await().until(() -> {
-                    writer.ask("SET", probe, "x");
+                    writer.cli("SET", probe, "x");
                     return !subscriber.isSilent(100) && texts(subscriber).endsWith(probe);
                 });
             }
@@ -41,7 +41,7 @@ class ClusterKeyspaceEventsTest {
     }
 
     /** The events that a subscriber gets before the end marks of all primaries. */
-    private static List<String> events(Wire subscriber) {
+    private static List<String> events(Connection subscriber) {
         List<String> events = new ArrayList<>();
         for (int ends = 0; ends < KEYS.size();) {
             String event = texts(subscriber);
@@ -57,16 +57,16 @@ class ClusterKeyspaceEventsTest {
     @Simulated
     void eachEventReachesASubscriberOfAnyNodeOnce() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, EVENTS);
-                Wire everything = Wire.to(cluster.node(0).port()); Wire atReplica = Wire.to(cluster.node(3).port())) {
-            everything.ask("PSUBSCRIBE", "__keyevent@0__:*");
-            atReplica.ask("SUBSCRIBE", "__keyevent@0__:set");
+                Connection everything = Connection.raw(cluster.node(0).port()); Connection atReplica = Connection.raw(cluster.node(3).port())) {
+            everything.cli("PSUBSCRIBE", "__keyevent@0__:*");
+            atReplica.cli("SUBSCRIBE", "__keyevent@0__:set");
             awaitInterest(cluster, everything);
             awaitInterest(cluster, atReplica);
             for (int i = 0; i < KEYS.size(); i++) {
-                try (Wire writer = Wire.to(cluster.node(i).port())) {
-                    assertThat(writer.ask("SET", KEYS.get(i), "x")).isEqualTo("OK");
-                    writer.ask("DEL", KEYS.get(i));
-                    writer.ask("SET", KEYS.get(i) + "end", "x");
+                try (Connection writer = Connection.raw(cluster.node(i).port())) {
+                    assertThat(writer.cli("SET", KEYS.get(i), "x")).isEqualTo("OK");
+                    writer.cli("DEL", KEYS.get(i));
+                    writer.cli("SET", KEYS.get(i) + "end", "x");
                 }
             }
             assertThat(events(atReplica)).containsExactlyInAnyOrderElementsOf(
@@ -77,8 +77,8 @@ class ClusterKeyspaceEventsTest {
             assertThat(everything.isSilent(100)).isTrue();
             // nodes without subscribers have received no events
             for (EmbeddedNode node : cluster.nodes().subList(4, 6)) {
-                try (Wire asking = Wire.to(node.port())) {
-                    assertThat(asking.ask("CLUSTER", "INFO")).doesNotContain("publish_received");
+                try (Connection asking = Connection.raw(node.port())) {
+                    assertThat(asking.cli("CLUSTER", "INFO")).doesNotContain("publish_received");
                 }
             }
         }
@@ -90,15 +90,15 @@ class ClusterKeyspaceEventsTest {
         try (LiveServer redis = LiveServer.Kind.REDIS.start("--cluster-enabled", "yes");
                 LiveServer node = LiveServer.Kind.GRANARY.startOwningAllSlots(EVENTS);
                 LiveServer other = TestNode.start("--cluster-enabled", "yes", EVENTS[0], EVENTS[1]);
-                Connection ours = node.connect(); Wire theirs = Wire.to(redis); Wire subscriber = Wire.to(other);
+                Connection ours = node.connect(); Connection theirs = Connection.raw(redis); Connection subscriber = Connection.raw(other);
                 Connection asking = redis.connect()) {
             for (LiveServer peer : List.of(redis, other)) {
                 ours.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(peer.port()));
             }
             await().until(() -> asking.ask("CLUSTER", "INFO").text().contains("cluster_known_nodes:3")
                     && asking.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));
-            theirs.ask("PSUBSCRIBE", "*");
-            subscriber.ask("PSUBSCRIBE", "*");
+            theirs.cli("PSUBSCRIBE", "*");
+            subscriber.cli("PSUBSCRIBE", "*");
             await().until(() -> {
                 ours.ask("SET", "key", "value");
                 return !subscriber.isSilent(50);

@@ -9,7 +9,7 @@ import io.granary.slots.command.CommandReference;
 import io.granary.slots.commands.CommandComparison;
 import io.granary.slots.commands.CommandComparison.Difference;
 import io.granary.slots.commands.DocumentedDifferences;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

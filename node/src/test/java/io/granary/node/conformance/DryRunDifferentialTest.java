@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.EitherServer;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 
@@ -28,47 +29,47 @@ class FrameworkScriptsTest extends WithWaitingClients {
 
     @Test
     void aScriptThatAddsAJobWakesAWorker() {
-        Wire worker = waits("BZPOPMIN", "marker", "30");
+        Connection worker = waits("BZPOPMIN", "marker", "30");
         String add = "redis.call('LPUSH', KEYS[1], ARGV[1]) return redis.call('ZADD', KEYS[2], 5, 'job')";
-        assertThat(writer.ask("EVAL", add, "2", "jobs", "marker", "1")).isEqualTo("(integer) 1");
+        assertThat(writer.cli("EVAL", add, "2", "jobs", "marker", "1")).isEqualTo("(integer) 1");
         assertThat(worker.reply()).isEqualTo("1) \"marker\"\n2) \"job\"\n3) \"5\"");
     }
 
     @Test
     void waitingClientsGetWhatAScriptHasLeft() {
-        Wire worker = waits("BLMOVE", "jobs", "active", "RIGHT", "LEFT", "30");
+        Connection worker = waits("BLMOVE", "jobs", "active", "RIGHT", "LEFT", "30");
         String script = "redis.call('RPUSH', KEYS[1], 'a', 'b') return redis.call('RPOP', KEYS[1])";
-        assertThat(writer.ask("EVAL", script, "1", "jobs")).isEqualTo("\"b\"");
+        assertThat(writer.cli("EVAL", script, "1", "jobs")).isEqualTo("\"b\"");
         assertThat(worker.reply()).isEqualTo("\"a\"");
-        assertThat(writer.ask("LRANGE", "active", "0", "-1")).isEqualTo("1) \"a\"");
+        assertThat(writer.cli("LRANGE", "active", "0", "-1")).isEqualTo("1) \"a\"");
     }
 
     @Test
     void aLockThatAScriptReleasesIsAnnounced() {
-        assertThat(writer.ask("EVAL", LOCK, "1", "lock", "holder", "30000")).isEqualTo("(nil)");
-        assertThat(writer.ask("EVAL", LOCK, "1", "lock", "holder", "30000")).isEqualTo("(nil)");
-        String waitingMs = writer.ask("EVAL", LOCK, "1", "lock", "other", "30000");
+        assertThat(writer.cli("EVAL", LOCK, "1", "lock", "holder", "30000")).isEqualTo("(nil)");
+        assertThat(writer.cli("EVAL", LOCK, "1", "lock", "holder", "30000")).isEqualTo("(nil)");
+        String waitingMs = writer.cli("EVAL", LOCK, "1", "lock", "other", "30000");
         assertThat(Integer.parseInt(waitingMs.substring("(integer) ".length()))).isBetween(1, 30_000);
-        assertThat(writer.ask("EVAL", UNLOCK, "2", "lock", "channel", "other")).isEqualTo("(nil)");
-        try (Wire other = Wire.to(server)) {
-            other.ask("SUBSCRIBE", "channel");
-            assertThat(writer.ask("EVAL", UNLOCK, "2", "lock", "channel", "holder")).isEqualTo("(integer) 0");
-            assertThat(writer.ask("EVAL", UNLOCK, "2", "lock", "channel", "holder")).isEqualTo("(integer) 1");
+        assertThat(writer.cli("EVAL", UNLOCK, "2", "lock", "channel", "other")).isEqualTo("(nil)");
+        try (Connection other = Connection.raw(server)) {
+            other.cli("SUBSCRIBE", "channel");
+            assertThat(writer.cli("EVAL", UNLOCK, "2", "lock", "channel", "holder")).isEqualTo("(integer) 0");
+            assertThat(writer.cli("EVAL", UNLOCK, "2", "lock", "channel", "holder")).isEqualTo("(integer) 1");
             assertThat(other.reply()).isEqualTo("1) \"message\"\n2) \"channel\"\n3) \"released\"");
         }
-        assertThat(writer.ask("EXISTS", "lock")).isEqualTo("(integer) 0");
+        assertThat(writer.cli("EXISTS", "lock")).isEqualTo("(integer) 0");
     }
 
     @Test
     void anUnknownScriptInATransactionFailsAlone() {
-        String sha = writer.ask("SCRIPT", "LOAD", "return redis.call('INCR', KEYS[1])").replace("\"", "");
-        writer.ask("SCRIPT", "FLUSH");
-        writer.ask("MULTI");
-        writer.ask("SET", "count", "1");
-        writer.ask("EVALSHA", sha, "1", "count");
-        writer.ask("EVAL", "return redis.call('INCR', KEYS[1])", "1", "count");
-        writer.ask("EVALSHA", sha, "1", "count");
-        assertThat(writer.ask("EXEC")).isEqualTo(
+        String sha = writer.cli("SCRIPT", "LOAD", "return redis.call('INCR', KEYS[1])").replace("\"", "");
+        writer.cli("SCRIPT", "FLUSH");
+        writer.cli("MULTI");
+        writer.cli("SET", "count", "1");
+        writer.cli("EVALSHA", sha, "1", "count");
+        writer.cli("EVAL", "return redis.call('INCR', KEYS[1])", "1", "count");
+        writer.cli("EVALSHA", sha, "1", "count");
+        assertThat(writer.cli("EXEC")).isEqualTo(
                 "1) OK\n2) (error) NOSCRIPT No matching script. Please use EVAL.\n3) (integer) 2\n4) (integer) 3");
     }
 
@@ -83,15 +84,15 @@ class FrameworkScriptsTest extends WithWaitingClients {
 
     @Test
     void sessionsThatAScriptStoresEndWithAnEvent() {
-        writer.ask("CONFIG", "SET", "notify-keyspace-events", "Egx");
-        try (Wire listener = Wire.to(server)) {
-            listener.ask("PSUBSCRIBE", "__keyevent@0__:*");
-            writer.ask("EVAL", "redis.call('HSET', KEYS[1], 'user', 'ada') return redis.call('PEXPIRE', KEYS[1], 20)", "1", "session");
+        writer.cli("CONFIG", "SET", "notify-keyspace-events", "Egx");
+        try (Connection listener = Connection.raw(server)) {
+            listener.cli("PSUBSCRIBE", "__keyevent@0__:*");
+            writer.cli("EVAL", "redis.call('HSET', KEYS[1], 'user', 'ada') return redis.call('PEXPIRE', KEYS[1], 20)", "1", "session");
             assertThat(listener.reply()).endsWith("3) \"__keyevent@0__:expire\"\n4) \"session\"");
-            await().until(() -> writer.ask("EXISTS", "session").equals("(integer) 0"));
+            await().until(() -> writer.cli("EXISTS", "session").equals("(integer) 0"));
             assertThat(listener.reply()).endsWith("3) \"__keyevent@0__:expired\"\n4) \"session\"");
         } finally {
-            writer.ask("CONFIG", "SET", "notify-keyspace-events", "");
+            writer.cli("CONFIG", "SET", "notify-keyspace-events", "");
         }
     }
 }

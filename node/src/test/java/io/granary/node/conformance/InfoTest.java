@@ -6,7 +6,7 @@ import io.granary.node.kit.InfoText;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.SharedServer;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

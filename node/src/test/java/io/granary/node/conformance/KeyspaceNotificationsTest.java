@@ -3,6 +3,7 @@ package io.granary.node.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.EitherServer;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -66,24 +67,24 @@ class KeyspaceNotificationsTest extends OnEitherServer {
 
     @Test
     void commandsPublishTheirEvents() {
-        try (Wire subscriber = Wire.to(server); Wire client = Wire.to(server)) {
-            client.ask("CONFIG", "SET", "notify-keyspace-events", "EAmn");
-            subscriber.ask("PSUBSCRIBE", "__keyevent@0__:*");
-            subscriber.ask("SUBSCRIBE", "end");
+        try (Connection subscriber = Connection.raw(server); Connection client = Connection.raw(server)) {
+            client.cli("CONFIG", "SET", "notify-keyspace-events", "EAmn");
+            subscriber.cli("PSUBSCRIBE", "__keyevent@0__:*");
+            subscriber.cli("SUBSCRIBE", "end");
             List<String> expected = new ArrayList<>();
             List<String> received = new ArrayList<>();
             for (String[] row : EVENTS) {
-                client.ask(row[0].split(" "));
-                client.ask("PUBLISH", "end", "of " + row[0]);
+                client.cli(row[0].split(" "));
+                client.cli("PUBLISH", "end", "of " + row[0]);
                 expected.add(row[0] + " -> " + row[1]);
                 received.add(row[0] + " -> " + String.join(" ", eventsBeforeTheEnd(subscriber)));
             }
-            client.ask("CONFIG", "SET", "notify-keyspace-events", "");
+            client.cli("CONFIG", "SET", "notify-keyspace-events", "");
             assertThat(received).isEqualTo(expected);
         }
     }
 
-    private static List<String> eventsBeforeTheEnd(Wire subscriber) {
+    private static List<String> eventsBeforeTheEnd(Connection subscriber) {
         List<String> events = new ArrayList<>();
         while (true) {
             String[] message = subscriber.reply().split("\n");
@@ -100,17 +101,17 @@ class KeyspaceNotificationsTest extends OnEitherServer {
 
     @Test
     void theKeysChannelComesFirstAndOnlyChosenClassesArePublished() {
-        try (Wire subscriber = Wire.to(server); Wire client = Wire.to(server)) {
-            client.ask("CONFIG", "SET", "notify-keyspace-events", "KE$");
-            subscriber.ask("PSUBSCRIBE", "__key*__:*");
-            client.ask("DEL", "chosen");
-            client.ask("RPUSH", "list", "a");
-            client.ask("SET", "chosen", "a");
+        try (Connection subscriber = Connection.raw(server); Connection client = Connection.raw(server)) {
+            client.cli("CONFIG", "SET", "notify-keyspace-events", "KE$");
+            subscriber.cli("PSUBSCRIBE", "__key*__:*");
+            client.cli("DEL", "chosen");
+            client.cli("RPUSH", "list", "a");
+            client.cli("SET", "chosen", "a");
             assertThat(subscriber.reply()).endsWith("3) \"__keyspace@0__:chosen\"\n4) \"set\"");
             assertThat(subscriber.reply()).endsWith("3) \"__keyevent@0__:set\"\n4) \"chosen\"");
-            client.ask("CONFIG", "SET", "notify-keyspace-events", "");
-            client.ask("SET", "chosen", "b");
-            client.ask("PUBLISH", "__keyend__:", "x");
+            client.cli("CONFIG", "SET", "notify-keyspace-events", "");
+            client.cli("SET", "chosen", "b");
+            client.cli("PUBLISH", "__keyend__:", "x");
             assertThat(subscriber.reply()).endsWith("4) \"x\"");
         }
     }

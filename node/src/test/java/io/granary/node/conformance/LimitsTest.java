@@ -7,7 +7,7 @@ import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.LiveServer;
 import io.granary.resp.RequestEncoder;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
@@ -29,14 +29,14 @@ class LimitsTest {
 
     private LiveServer server;
     private Connection operator;
-    private Wire client;
+    private Connection client;
 
     @BeforeEach
     void start() {
         server = kind.start("--rename-command", "KEYS", "", "--rename-command", "DBSIZE", "COUNTKEYS");
         operator = server.connect();
-        client = Wire.to(server);
-        client.ask("PING");
+        client = Connection.raw(server);
+        client.cli("PING");
     }
 
     @AfterEach
@@ -51,24 +51,24 @@ class LimitsTest {
     @Test
     void anArgumentMayBeTooLong() {
         operator.configure("proto-max-bulk-len", "1mb");
-        assertThat(client.ask("SET", "k", "v".repeat(MEGABYTE))).isEqualTo("OK");
-        assertThat(client.ask("APPEND", "k", "x"))
+        assertThat(client.cli("SET", "k", "v".repeat(MEGABYTE))).isEqualTo("OK");
+        assertThat(client.cli("APPEND", "k", "x"))
                 .isEqualTo("(error) ERR string exceeds maximum allowed size (proto-max-bulk-len)");
-        assertThat(client.ask("SETRANGE", "k", Integer.toString(MEGABYTE), "x"))
+        assertThat(client.cli("SETRANGE", "k", Integer.toString(MEGABYTE), "x"))
                 .isEqualTo("(error) ERR string exceeds maximum allowed size (proto-max-bulk-len)");
         client.send("*2\r\n$4\r\nECHO\r\n$" + (MEGABYTE + 1) + "\r\n");
         assertThat(client.rest()).isEqualTo("-ERR Protocol error: invalid bulk length\r\n");
-        try (Wire other = Wire.to(server)) {
+        try (Connection other = Connection.raw(server)) {
             operator.configure("proto-max-bulk-len", "2mb");
-            assertThat(other.ask("APPEND", "k", "x")).isEqualTo("(integer) " + (MEGABYTE + 1));
-            assertThat(other.ask("STRLEN", "k")).isEqualTo("(integer) " + (MEGABYTE + 1));
+            assertThat(other.cli("APPEND", "k", "x")).isEqualTo("(integer) " + (MEGABYTE + 1));
+            assertThat(other.cli("STRLEN", "k")).isEqualTo("(integer) " + (MEGABYTE + 1));
         }
     }
 
     @Test
     void aRequestMayBeTooLong() {
         operator.configure("client-query-buffer-limit", "1mb");
-        assertThat(client.ask("ECHO", "x".repeat(MEGABYTE / 2))).hasSize(MEGABYTE / 2 + 2);
+        assertThat(client.cli("ECHO", "x".repeat(MEGABYTE / 2))).hasSize(MEGABYTE / 2 + 2);
         byte[] request = RequestEncoder.encode("ECHO", "x".repeat(MEGABYTE * 3 / 2));
         try {
             client.send(request);
@@ -85,17 +85,17 @@ class LimitsTest {
         String[] commands = new String[1001];
         Arrays.setAll(sections, i -> i == 0 ? "INFO" : "section" + i);
         Arrays.setAll(commands, i -> i == 0 ? "LATENCY" : i == 1 ? "HISTOGRAM" : "cluster");
-        assertThat(client.ask(sections)).isEqualTo("\"\"");
-        assertThat(client.ask(commands)).isEqualTo("(empty array)");
+        assertThat(client.cli(sections)).isEqualTo("\"\"");
+        assertThat(client.cli(commands)).isEqualTo("(empty array)");
         sections[500] = "CPU";
-        assertThat(client.ask(sections)).startsWith("\"# CPU\\r\\nused_cpu_sys:").doesNotContain("# Server");
+        assertThat(client.cli(sections)).startsWith("\"# CPU\\r\\nused_cpu_sys:").doesNotContain("# Server");
     }
 
     @Test
     void repliesMayBeTooLong() {
         operator.ask("SET", "k", "v".repeat(200_000));
         operator.ask("CONFIG", "SET", "client-output-buffer-limit", "normal 100000 0 0");
-        assertThat(client.ask("PING")).isEqualTo("PONG");
+        assertThat(client.cli("PING")).isEqualTo("PONG");
         client.request("GET", "k");
         assertThat(client.rest()).isEmpty();
         assertThat(operator.ask("PING").text()).isEqualTo("PONG");
@@ -104,23 +104,23 @@ class LimitsTest {
     @Test
     void memoryMayBeUsedUp() {
         operator.ask("SET", "k", "v".repeat(10_000));
-        client.ask("MULTI");
-        client.ask("SET", "queued", "before");
+        client.cli("MULTI");
+        client.cli("SET", "queued", "before");
         operator.configure("maxmemory", "1");
-        try (Wire other = Wire.to(server)) {
-            assertThat(other.ask("SET", "a", "1")).isEqualTo(OUT_OF_MEMORY);
-            assertThat(other.ask("INCR", "a")).isEqualTo(OUT_OF_MEMORY);
-            assertThat(other.ask("STRLEN", "k")).isEqualTo("(integer) 10000");
-            assertThat(other.ask("EXPIRE", "k", "100")).isEqualTo("(integer) 1");
-            assertThat(other.ask("MULTI") + other.ask("SET", "a", "1") + other.ask("EXEC"))
+        try (Connection other = Connection.raw(server)) {
+            assertThat(other.cli("SET", "a", "1")).isEqualTo(OUT_OF_MEMORY);
+            assertThat(other.cli("INCR", "a")).isEqualTo(OUT_OF_MEMORY);
+            assertThat(other.cli("STRLEN", "k")).isEqualTo("(integer) 10000");
+            assertThat(other.cli("EXPIRE", "k", "100")).isEqualTo("(integer) 1");
+            assertThat(other.cli("MULTI") + other.cli("SET", "a", "1") + other.cli("EXEC"))
                     .isEqualTo("OK" + OUT_OF_MEMORY + "(error) EXECABORT Transaction discarded because of previous errors.");
-            assertThat(client.ask("EXEC"))
+            assertThat(client.cli("EXEC"))
                     .isEqualTo("(error) EXECABORT Transaction discarded because of: "
                             + OUT_OF_MEMORY.substring("(error) ".length()));
-            assertThat(other.ask("DEL", "k")).isEqualTo("(integer) 1");
+            assertThat(other.cli("DEL", "k")).isEqualTo("(integer) 1");
             operator.configure("maxmemory", "0");
-            assertThat(other.ask("SET", "a", "1")).isEqualTo("OK");
-            assertThat(other.ask("EXISTS", "queued")).isEqualTo("(integer) 0");
+            assertThat(other.cli("SET", "a", "1")).isEqualTo("OK");
+            assertThat(other.cli("EXISTS", "queued")).isEqualTo("(integer) 0");
         }
     }
 
@@ -134,12 +134,12 @@ class LimitsTest {
         operator.configure("maxmemory-policy", "volatile-ttl");
         operator.configure("maxmemory", Long.toString(used - 2L * MEGABYTE));
         // commands may run during an eviction
-        await().until(() -> client.ask("SET", "a", "1").equals(OUT_OF_MEMORY));
-        assertThat(client.ask("EXISTS", "expires")).isEqualTo("(integer) 0");
+        await().until(() -> client.cli("SET", "a", "1").equals(OUT_OF_MEMORY));
+        assertThat(client.cli("EXISTS", "expires")).isEqualTo("(integer) 0");
         for (String policy : new String[] {"allkeys-lru", "allkeys-lfu", "allkeys-random"}) {
             operator.configure("maxmemory-policy", policy);
             operator.configure("maxmemory", Long.toString(InfoText.of(operator, "memory").number("used_memory") - MEGABYTE));
-            await().until(() -> client.ask("SET", "a", "1").equals("OK") && hasRoom());
+            await().until(() -> client.cli("SET", "a", "1").equals("OK") && hasRoom());
         }
         await().untilAsserted(() -> {
             // the eviction may continue between these two reads
@@ -158,9 +158,9 @@ class LimitsTest {
 
     @Test
     void commandsMayHaveOtherNamesOrNone() {
-        assertThat(client.ask("KEYS", "*")).isEqualTo("(error) ERR unknown command 'KEYS', with args beginning with: '*' ");
-        assertThat(client.ask("DBSIZE")).isEqualTo("(error) ERR unknown command 'DBSIZE', with args beginning with: ");
-        assertThat(client.ask("COUNTKEYS")).isEqualTo("(integer) 0");
-        assertThat(client.ask("countkeys")).isEqualTo("(integer) 0");
+        assertThat(client.cli("KEYS", "*")).isEqualTo("(error) ERR unknown command 'KEYS', with args beginning with: '*' ");
+        assertThat(client.cli("DBSIZE")).isEqualTo("(error) ERR unknown command 'DBSIZE', with args beginning with: ");
+        assertThat(client.cli("COUNTKEYS")).isEqualTo("(integer) 0");
+        assertThat(client.cli("countkeys")).isEqualTo("(integer) 0");
     }
 }

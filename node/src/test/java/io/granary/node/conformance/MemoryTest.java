@@ -7,7 +7,7 @@ import io.granary.node.kit.InfoText;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;

@@ -3,6 +3,7 @@ package io.granary.node.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.EitherServer;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,12 +18,12 @@ class MonitorTest extends OnEitherServer {
 
     /** What MONITOR shows for a client's requests: one text for each request, without time and address. Bars separate the words. */
     private List<String> shown(String... requests) {
-        try (Wire monitor = Wire.to(server); Wire client = Wire.to(server)) {
-            assertThat(monitor.ask("MONITOR")).isEqualTo("OK");
+        try (Connection monitor = Connection.raw(server); Connection client = Connection.raw(server)) {
+            assertThat(monitor.cli("MONITOR")).isEqualTo("OK");
             for (String request : requests) {
-                client.ask(request.split("\\|"));
+                client.cli(request.split("\\|"));
             }
-            client.ask("ECHO", "the end");
+            client.cli("ECHO", "the end");
             List<String> lines = new ArrayList<>();
             while (true) {
                 String line = monitor.reply();
@@ -85,28 +86,28 @@ class MonitorTest extends OnEitherServer {
 
     @Test
     void aMonitorMayAskToo() {
-        try (Wire monitor = Wire.to(server)) {
-            assertThat(monitor.ask("MONITOR")).isEqualTo("OK");
+        try (Connection monitor = Connection.raw(server)) {
+            assertThat(monitor.cli("MONITOR")).isEqualTo("OK");
             monitor.request("PING");
             List<String> lines = List.of(monitor.reply(), monitor.reply());
             assertThat(lines).contains("PONG").anyMatch(line -> line.endsWith("\"PING\""));
-            assertThat(monitor.ask("RESET")).endsWith("RESET");
-            try (Wire other = Wire.to(server)) {
-                other.ask("PING");
+            assertThat(monitor.cli("RESET")).endsWith("RESET");
+            try (Connection other = Connection.raw(server)) {
+                other.cli("PING");
             }
-            assertThat(monitor.ask("ECHO", "no more")).isEqualTo("\"no more\"");
+            assertThat(monitor.cli("ECHO", "no more")).isEqualTo("\"no more\"");
         }
     }
 
     @Test
     void everyMonitorSeesEverything() {
-        try (Wire one = Wire.to(server); Wire two = Wire.to(server); Wire client = Wire.to(server)) {
-            one.ask("MONITOR");
-            two.ask("MONITOR");
-            client.ask("PING");
+        try (Connection one = Connection.raw(server); Connection two = Connection.raw(server); Connection client = Connection.raw(server)) {
+            one.cli("MONITOR");
+            two.cli("MONITOR");
+            client.cli("PING");
             assertThat(one.reply()).endsWith("\"PING\"");
             assertThat(two.reply()).endsWith("\"PING\"");
-            assertThat(client.ask("CLIENT", "LIST")).contains(" flags=O ");
+            assertThat(client.cli("CLIENT", "LIST")).contains(" flags=O ");
         }
     }
 }

@@ -1,8 +1,8 @@
 package io.granary.node.conformance;
 
-import io.granary.slots.transcript.Connection;
-import io.granary.slots.transcript.NewerServer;
-import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.NewerServer;
+import io.granary.slots.kit.RedisServer;
 import io.granary.slots.transcript.Transcript;
 import java.io.IOException;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.granary.node.conformance;
 
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.transcript.Transcript;
 import java.util.List;
 import java.util.stream.Stream;

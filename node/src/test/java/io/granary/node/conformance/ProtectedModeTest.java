@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer;
+import io.granary.slots.kit.Connection;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -32,20 +33,20 @@ class ProtectedModeTest {
     @Test
     void strangersAreToldWhatToDo() throws SocketException {
         InetAddress address = outside();
-        try (LiveServer server = kind.start("--bind", "*"); Wire operator = Wire.to(server)) {
-            try (Wire stranger = Wire.to(address, server.port())) {
+        try (LiveServer server = kind.start("--bind", "*"); Connection operator = Connection.raw(server)) {
+            try (Connection stranger = Connection.raw(address, server.port())) {
                 assertThat(stranger.rest()).startsWith("-DENIED Redis is running in protected mode because protected mode is"
                         + " enabled and no password is set for the default user.").endsWith("from the outside.\r\n");
             }
-            operator.ask("CONFIG", "SET", "protected-mode", "no");
-            try (Wire guest = Wire.to(address, server.port())) {
-                assertThat(guest.ask("PING")).isEqualTo("PONG");
+            operator.cli("CONFIG", "SET", "protected-mode", "no");
+            try (Connection guest = Connection.raw(address, server.port())) {
+                assertThat(guest.cli("PING")).isEqualTo("PONG");
             }
-            operator.ask("CONFIG", "SET", "protected-mode", "yes", "requirepass", "secret");
-            try (Wire guest = Wire.to(address, server.port())) {
-                assertThat(guest.ask("PING")).isEqualTo("(error) NOAUTH Authentication required.");
-                assertThat(guest.ask("AUTH", "secret")).isEqualTo("OK");
-                assertThat(guest.ask("PING")).isEqualTo("PONG");
+            operator.cli("CONFIG", "SET", "protected-mode", "yes", "requirepass", "secret");
+            try (Connection guest = Connection.raw(address, server.port())) {
+                assertThat(guest.cli("PING")).isEqualTo("(error) NOAUTH Authentication required.");
+                assertThat(guest.cli("AUTH", "secret")).isEqualTo("OK");
+                assertThat(guest.cli("PING")).isEqualTo("PONG");
             }
         }
     }

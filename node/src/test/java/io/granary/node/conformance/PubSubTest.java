@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.InfoText;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -26,12 +26,12 @@ class PubSubTest extends OnEitherServer {
 
     @Test
     void aMessageComesOnceForItsChannelAndOnceForEachPattern() {
-        try (Wire subscriber = Wire.to(server); Wire publisher = Wire.to(server)) {
-            subscriber.ask("PSUBSCRIBE", "many.*");
-            subscriber.ask("PSUBSCRIBE", "*.one");
-            subscriber.ask("PSUBSCRIBE", "many.two");
-            subscriber.ask("SUBSCRIBE", "many.one");
-            assertThat(publisher.ask("PUBLISH", "many.one", "hello")).isEqualTo("(integer) 3");
+        try (Connection subscriber = Connection.raw(server); Connection publisher = Connection.raw(server)) {
+            subscriber.cli("PSUBSCRIBE", "many.*");
+            subscriber.cli("PSUBSCRIBE", "*.one");
+            subscriber.cli("PSUBSCRIBE", "many.two");
+            subscriber.cli("SUBSCRIBE", "many.one");
+            assertThat(publisher.cli("PUBLISH", "many.one", "hello")).isEqualTo("(integer) 3");
             assertThat(subscriber.reply()).isEqualTo(message("many.one", "hello"));
             assertThat(List.of(subscriber.reply(), subscriber.reply())).containsExactlyInAnyOrder(
                     lines("1) \"pmessage\"", "2) \"many.*\"", "3) \"many.one\"", "4) \"hello\""),
@@ -41,7 +41,7 @@ class PubSubTest extends OnEitherServer {
 
     @Test
     void everyChannelIsAnsweredOnItsOwn() {
-        try (Wire subscriber = Wire.to(server)) {
+        try (Connection subscriber = Connection.raw(server)) {
             subscriber.request("SUBSCRIBE", "a", "b", "a");
             assertThat(List.of(subscriber.reply(), subscriber.reply(), subscriber.reply())).containsExactly(
                     lines("1) \"subscribe\"", "2) \"a\"", "3) (integer) 1"),
@@ -55,24 +55,25 @@ class PubSubTest extends OnEitherServer {
 
     @Test
     void aShardChannelIsAWorldOfItsOwn() {
-        try (Wire subscriber = Wire.to(server); Wire publisher = Wire.to(server)) {
-            subscriber.ask("SSUBSCRIBE", "shard");
-            assertThat(publisher.ask("PUBLISH", "shard", "x")).isEqualTo("(integer) 0");
-            assertThat(publisher.ask("SPUBLISH", "shard", "y")).isEqualTo("(integer) 1");
+        try (Connection subscriber = Connection.raw(server); Connection publisher = Connection.raw(server)) {
+            subscriber.cli("SSUBSCRIBE", "shard");
+            assertThat(publisher.cli("PUBLISH", "shard", "x")).isEqualTo("(integer) 0");
+            assertThat(publisher.cli("SPUBLISH", "shard", "y")).isEqualTo("(integer) 1");
             assertThat(subscriber.reply()).isEqualTo(lines("1) \"smessage\"", "2) \"shard\"", "3) \"y\""));
         }
     }
 
     @Test
     void bytesArriveAsTheyWereSent() {
-        try (Wire subscriber = Wire.to(server); Wire three = Wire.to(server); Wire publisher = Wire.to(server)) {
-            three.ask("HELLO", "3");
-            subscriber.ask("SUBSCRIBE", "bytes");
-            three.ask("SUBSCRIBE", "bytes");
-            three.ask("PSUBSCRIBE", "b*");
+        try (Connection subscriber = Connection.raw(server); Connection three = Connection.raw(server);
+                Connection publisher = Connection.raw(server)) {
+            three.cli("HELLO", "3");
+            subscriber.cli("SUBSCRIBE", "bytes");
+            three.cli("SUBSCRIBE", "bytes");
+            three.cli("PSUBSCRIBE", "b*");
             for (int length : new int[] {0, 1, 9, 10, 8192, 8193, 100_000, 3_000_000}) {
                 String text = "\0\r\n\u00ff".repeat(length / 4 + 1).substring(0, length);
-                assertThat(publisher.ask("PUBLISH", "bytes", text)).isEqualTo("(integer) 3");
+                assertThat(publisher.cli("PUBLISH", "bytes", text)).isEqualTo("(integer) 3");
                 assertThat(subscriber.frame().items().get(2).text()).isEqualTo(text);
                 assertThat(three.frame().items().get(2).text()).isEqualTo(text);
                 assertThat(three.frame().items().get(3).text()).isEqualTo(text);
@@ -82,9 +83,9 @@ class PubSubTest extends OnEitherServer {
 
     @Test
     void messagesOfOwnCommandsComeBehindTheirReplies() {
-        try (Wire client = Wire.to(server)) {
-            client.ask("HELLO", "3");
-            client.ask("SUBSCRIBE", "own");
+        try (Connection client = Connection.raw(server)) {
+            client.cli("HELLO", "3");
+            client.cli("SUBSCRIBE", "own");
             client.request("PUBLISH", "own", "1").request("PING").request("PUBLISH", "own", "2").request("ECHO", "x");
             assertThat(List.of(client.reply(), client.reply(), client.reply(), client.reply(), client.reply(), client.reply()))
                     .containsExactly("(integer) 1", message("own", "1"), "PONG", "(integer) 1", message("own", "2"), "\"x\"");
@@ -93,12 +94,12 @@ class PubSubTest extends OnEitherServer {
 
     @Test
     void aTransactionIsAnsweredWholeBeforeItsMessages() {
-        try (Wire client = Wire.to(server)) {
-            client.ask("HELLO", "3");
-            client.ask("SUBSCRIBE", "own");
-            client.ask("MULTI");
-            client.ask("PUBLISH", "own", "1");
-            client.ask("PING");
+        try (Connection client = Connection.raw(server)) {
+            client.cli("HELLO", "3");
+            client.cli("SUBSCRIBE", "own");
+            client.cli("MULTI");
+            client.cli("PUBLISH", "own", "1");
+            client.cli("PING");
             assertThat(client.request("EXEC").request("ECHO", "x").reply()).isEqualTo(lines("1) (integer) 1", "2) PONG"));
             assertThat(client.reply()).isEqualTo(message("own", "1"));
             assertThat(client.reply()).isEqualTo("\"x\"");
@@ -107,37 +108,37 @@ class PubSubTest extends OnEitherServer {
 
     @Test
     void aTransactionMaySubscribe() {
-        try (Wire client = Wire.to(server)) {
-            client.ask("MULTI");
-            client.ask("SUBSCRIBE", "a", "b");
-            client.ask("GET", "nosuch");
+        try (Connection client = Connection.raw(server)) {
+            client.cli("MULTI");
+            client.cli("SUBSCRIBE", "a", "b");
+            client.cli("GET", "nosuch");
             client.request("EXEC");
             // the array header counts one reply for each command, but there is one reply for each channel
             assertThat(client.reply()).isEqualTo(lines(
                     "1) 1) \"subscribe\"", "   2) \"a\"", "   3) (integer) 1",
                     "2) 1) \"subscribe\"", "   2) \"b\"", "   3) (integer) 2"));
             assertThat(client.reply()).isEqualTo("(nil)");
-            assertThat(client.ask("GET", "a")).startsWith("(error) ERR Can't execute 'get'");
+            assertThat(client.cli("GET", "a")).startsWith("(error) ERR Can't execute 'get'");
         }
     }
 
     @Test
     void aTransactionCannotSubscribeToShardChannels() {
-        try (Wire client = Wire.to(server)) {
-            client.ask("MULTI");
-            client.ask("SSUBSCRIBE", "a");
-            client.ask("PING");
-            assertThat(client.ask("EXEC")).isEqualTo(
+        try (Connection client = Connection.raw(server)) {
+            client.cli("MULTI");
+            client.cli("SSUBSCRIBE", "a");
+            client.cli("PING");
+            assertThat(client.cli("EXEC")).isEqualTo(
                     lines("1) (error) ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client", "2) PONG"));
         }
     }
 
     @Test
     void clientsThatWantNoRepliesGetTheirMessages() {
-        try (Wire client = Wire.to(server); Wire publisher = Wire.to(server)) {
+        try (Connection client = Connection.raw(server); Connection publisher = Connection.raw(server)) {
             client.request("CLIENT", "REPLY", "OFF").request("PING").request("SUBSCRIBE", "quiet").request("PING");
             assertThat(client.reply()).isEqualTo(lines("1) \"subscribe\"", "2) \"quiet\"", "3) (integer) 1"));
-            assertThat(publisher.ask("PUBLISH", "quiet", "x")).isEqualTo("(integer) 1");
+            assertThat(publisher.cli("PUBLISH", "quiet", "x")).isEqualTo("(integer) 1");
             assertThat(client.reply()).isEqualTo(message("quiet", "x"));
             client.request("UNSUBSCRIBE");
             assertThat(client.reply()).isEqualTo(lines("1) \"unsubscribe\"", "2) \"quiet\"", "3) (integer) 0"));
@@ -146,17 +147,17 @@ class PubSubTest extends OnEitherServer {
 
     @Test
     void aSubscriberThatGoesBackToResp2IsRestricted() {
-        try (Wire client = Wire.to(server)) {
-            client.ask("HELLO", "3");
-            client.ask("SUBSCRIBE", "a");
-            client.ask("HELLO", "2");
-            assertThat(client.ask("GET", "a")).startsWith("(error) ERR Can't execute 'get'");
+        try (Connection client = Connection.raw(server)) {
+            client.cli("HELLO", "3");
+            client.cli("SUBSCRIBE", "a");
+            client.cli("HELLO", "2");
+            assertThat(client.cli("GET", "a")).startsWith("(error) ERR Can't execute 'get'");
         }
     }
 
     @Test
     void aPlainTextSessionWorks() {
-        try (Wire client = Wire.to(server); Wire publisher = Wire.to(server)) {
+        try (Connection client = Connection.raw(server); Connection publisher = Connection.raw(server)) {
             client.send("subscribe news\r\n");
             client.reply();
             publisher.send("publish news \"two words\"\r\n");
@@ -168,10 +169,10 @@ class PubSubTest extends OnEitherServer {
 
     @Test
     void subscribersAreCountedAndCanBeKilled() {
-        try (Connection operator = server.connect(); Wire client = Wire.to(server)) {
-            client.ask("SUBSCRIBE", "counted");
-            client.ask("PSUBSCRIBE", "c*");
-            client.ask("SSUBSCRIBE", "counted");
+        try (Connection operator = server.connect(); Connection client = Connection.raw(server)) {
+            client.cli("SUBSCRIBE", "counted");
+            client.cli("PSUBSCRIBE", "c*");
+            client.cli("SSUBSCRIBE", "counted");
             InfoText stats = InfoText.of(operator, "stats");
             assertThat(stats.number("pubsub_channels")).isPositive();
             assertThat(stats.number("pubsub_patterns")).isPositive();
@@ -187,18 +188,18 @@ class PubSubTest extends OnEitherServer {
     @Test
     void allSubscribersSeeAllMessagesInOneOrder() throws InterruptedException {
         int messages = 500;
-        List<Wire> subscribers = new ArrayList<>();
+        List<Connection> subscribers = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            subscribers.add(Wire.to(server));
-            subscribers.get(i).ask("SUBSCRIBE", "x");
-            subscribers.get(i).ask("SUBSCRIBE", "y");
+            subscribers.add(Connection.raw(server));
+            subscribers.get(i).cli("SUBSCRIBE", "x");
+            subscribers.get(i).cli("SUBSCRIBE", "y");
         }
         List<Thread> publishers = List.of(publisher("x", messages), publisher("y", messages));
         for (Thread each : publishers) {
             each.join();
         }
         List<List<String>> seen = new ArrayList<>();
-        for (Wire subscriber : subscribers) {
+        for (Connection subscriber : subscribers) {
             List<String> texts = new ArrayList<>();
             for (int i = 0; i < 2 * messages; i++) {
                 texts.add(subscriber.frame().items().get(2).text());
@@ -212,7 +213,7 @@ class PubSubTest extends OnEitherServer {
 
     private Thread publisher(String channel, int messages) {
         return Thread.ofVirtual().start(() -> {
-            try (Wire client = Wire.to(server)) {
+            try (Connection client = Connection.raw(server)) {
                 for (int i = 0; i < messages; i++) {
                     client.request("PUBLISH", channel, channel + i);
                 }

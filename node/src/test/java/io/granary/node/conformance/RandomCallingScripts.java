@@ -1,6 +1,6 @@
 package io.granary.node.conformance;
 
-import io.granary.slots.transcript.CommandLine;
+import io.granary.slots.kit.CommandLine;
 import io.granary.slots.transcript.RandomCommands;
 import java.util.ArrayList;
 import java.util.List;

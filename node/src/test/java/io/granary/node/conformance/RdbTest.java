@@ -10,7 +10,7 @@ import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
 import io.granary.persistence.rdb.RdbWriter;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

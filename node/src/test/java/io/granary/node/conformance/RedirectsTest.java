@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer;
 import io.granary.slots.Slot;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -38,8 +38,8 @@ class RedirectsTest {
     private LiveServer second;
     private String firstId;
     private String secondId;
-    private Wire one;
-    private Wire two;
+    private Connection one;
+    private Connection two;
 
     @BeforeParameterizedClassInvocation
     void start() {
@@ -74,17 +74,17 @@ class RedirectsTest {
 
     @BeforeEach
     void connect() {
-        one = Wire.to(first);
-        two = Wire.to(second);
-        one.ask("FLUSHALL");
-        two.ask("FLUSHALL");
+        one = Connection.raw(first);
+        two = Connection.raw(second);
+        one.cli("FLUSHALL");
+        two.cli("FLUSHALL");
     }
 
     @AfterEach
     void settle() {
         for (int slot : new int[] {HERE, THERE}) {
-            one.ask("CLUSTER", "SETSLOT", Integer.toString(slot), "STABLE");
-            two.ask("CLUSTER", "SETSLOT", Integer.toString(slot), "STABLE");
+            one.cli("CLUSTER", "SETSLOT", Integer.toString(slot), "STABLE");
+            two.cli("CLUSTER", "SETSLOT", Integer.toString(slot), "STABLE");
         }
         one.close();
         two.close();
@@ -106,136 +106,136 @@ class RedirectsTest {
 
     @Test
     void keysOfOthersAreRedirected() {
-        assertThat(one.ask("SET", "{b}k", "v")).isEqualTo("OK");
-        assertThat(two.ask("GET", "{b}k")).isEqualTo(moved(HERE));
-        assertThat(two.ask("SET", "{b}k", "w")).isEqualTo(moved(HERE));
-        assertThat(one.ask("MGET", "{a}k", "{a}l")).isEqualTo(moved(THERE));
-        assertThat(one.ask("DEL", "{a}k", "{b}k")).isEqualTo(CROSS_SLOT);
-        assertThat(two.ask("OBJECT", "ENCODING", "{b}k")).isEqualTo(moved(HERE));
-        assertThat(two.ask("WATCH", "{b}k")).isEqualTo(moved(HERE));
-        assertThat(two.ask("PING")).isEqualTo("PONG");
-        assertThat(two.ask("READONLY")).isEqualTo("OK");
-        assertThat(two.ask("GET", "{b}k")).isEqualTo(moved(HERE));
+        assertThat(one.cli("SET", "{b}k", "v")).isEqualTo("OK");
+        assertThat(two.cli("GET", "{b}k")).isEqualTo(moved(HERE));
+        assertThat(two.cli("SET", "{b}k", "w")).isEqualTo(moved(HERE));
+        assertThat(one.cli("MGET", "{a}k", "{a}l")).isEqualTo(moved(THERE));
+        assertThat(one.cli("DEL", "{a}k", "{b}k")).isEqualTo(CROSS_SLOT);
+        assertThat(two.cli("OBJECT", "ENCODING", "{b}k")).isEqualTo(moved(HERE));
+        assertThat(two.cli("WATCH", "{b}k")).isEqualTo(moved(HERE));
+        assertThat(two.cli("PING")).isEqualTo("PONG");
+        assertThat(two.cli("READONLY")).isEqualTo("OK");
+        assertThat(two.cli("GET", "{b}k")).isEqualTo(moved(HERE));
     }
 
     @Test
     void argumentsAreCheckedBeforeOwners() {
-        assertThat(one.ask("GET", "{a}k", "x")).isEqualTo("(error) ERR wrong number of arguments for 'get' command");
-        assertThat(one.ask("SET", "{a}k", "v", "NOSUCH")).isEqualTo(moved(THERE));
-        assertThat(one.ask("COMMAND", "GETKEYS", "GET", "{a}k")).isEqualTo("1) \"{a}k\"");
+        assertThat(one.cli("GET", "{a}k", "x")).isEqualTo("(error) ERR wrong number of arguments for 'get' command");
+        assertThat(one.cli("SET", "{a}k", "v", "NOSUCH")).isEqualTo(moved(THERE));
+        assertThat(one.cli("COMMAND", "GETKEYS", "GET", "{a}k")).isEqualTo("1) \"{a}k\"");
     }
 
     @Test
     void transactionsAreOfOneSlot() {
-        one.ask("MULTI");
-        assertThat(one.ask("SET", "{b}k", "1")).isEqualTo("QUEUED");
-        assertThat(one.ask("SET", "{a}k", "1")).isEqualTo(moved(THERE));
-        assertThat(one.ask("EXEC")).isEqualTo("(error) EXECABORT Transaction discarded because of previous errors.");
-        one.ask("MULTI");
-        one.ask("SET", "{b}k", "1");
-        one.ask("GET", "{b}l");
-        assertThat(one.ask("EXEC")).isEqualTo("1) OK\n2) (nil)");
-        one.ask("MULTI");
-        assertThat(one.ask("SET", "{b}k", "2") + one.ask("SET", "c", "2")).isEqualTo("QUEUEDQUEUED");
-        assertThat(one.ask("EXEC")).isEqualTo(CROSS_SLOT);
-        assertThat(one.ask("GET", "{b}k")).isEqualTo("\"1\"");
-        assertThat(one.ask("EXEC")).isEqualTo("(error) ERR EXEC without MULTI");
-        one.ask("MULTI");
-        assertThat(one.ask("MGET", "{b}k", "c")).isEqualTo(CROSS_SLOT);
-        assertThat(one.ask("EXEC")).isEqualTo("(error) EXECABORT Transaction discarded because of previous errors.");
+        one.cli("MULTI");
+        assertThat(one.cli("SET", "{b}k", "1")).isEqualTo("QUEUED");
+        assertThat(one.cli("SET", "{a}k", "1")).isEqualTo(moved(THERE));
+        assertThat(one.cli("EXEC")).isEqualTo("(error) EXECABORT Transaction discarded because of previous errors.");
+        one.cli("MULTI");
+        one.cli("SET", "{b}k", "1");
+        one.cli("GET", "{b}l");
+        assertThat(one.cli("EXEC")).isEqualTo("1) OK\n2) (nil)");
+        one.cli("MULTI");
+        assertThat(one.cli("SET", "{b}k", "2") + one.cli("SET", "c", "2")).isEqualTo("QUEUEDQUEUED");
+        assertThat(one.cli("EXEC")).isEqualTo(CROSS_SLOT);
+        assertThat(one.cli("GET", "{b}k")).isEqualTo("\"1\"");
+        assertThat(one.cli("EXEC")).isEqualTo("(error) ERR EXEC without MULTI");
+        one.cli("MULTI");
+        assertThat(one.cli("MGET", "{b}k", "c")).isEqualTo(CROSS_SLOT);
+        assertThat(one.cli("EXEC")).isEqualTo("(error) EXECABORT Transaction discarded because of previous errors.");
     }
 
     @Test
     void aSlotThatLeavesIsAskedForElsewhereKeyByKey() {
-        one.ask("SET", "{b}stays", "v");
+        one.cli("SET", "{b}stays", "v");
         String slot = Integer.toString(HERE);
-        assertThat(two.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", firstId)).isEqualTo("OK");
-        assertThat(one.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", secondId)).isEqualTo("OK");
-        assertThat(one.ask("GET", "{b}stays")).isEqualTo("\"v\"");
-        assertThat(one.ask("GET", "{b}gone")).isEqualTo(ask(HERE));
-        assertThat(one.ask("SET", "{b}gone", "v")).isEqualTo(ask(HERE));
-        assertThat(one.ask("MGET", "{b}gone", "{b}gone2")).isEqualTo(ask(HERE));
-        assertThat(one.ask("MGET", "{b}stays", "{b}gone")).isEqualTo(TRY_AGAIN);
-        assertThat(one.ask("MULTI") + one.ask("GET", "{b}stays")).isEqualTo("OKQUEUED");
-        assertThat(one.ask("SET", "{b}gone", "v")).isEqualTo(ask(HERE));
-        assertThat(one.ask("EXEC")).isEqualTo("(error) EXECABORT Transaction discarded because of previous errors.");
-        assertThat(two.ask("GET", "{b}gone")).isEqualTo(moved(HERE));
-        assertThat(two.ask("ASKING")).isEqualTo("OK");
-        assertThat(two.ask("SET", "{b}gone", "w")).isEqualTo("OK");
-        assertThat(two.ask("GET", "{b}gone")).isEqualTo(moved(HERE));
-        assertThat(two.ask("ASKING") + two.ask("GET", "{b}gone")).isEqualTo("OK\"w\"");
-        assertThat(two.ask("ASKING") + two.ask("MGET", "{b}gone", "{b}stays")).isEqualTo("OK" + TRY_AGAIN);
-        assertThat(two.ask("ASKING") + two.ask("PING") + two.ask("GET", "{b}gone")).isEqualTo("OKPONG" + moved(HERE));
-        assertThat(two.ask("ASKING") + two.ask("DEL", "{b}gone")).isEqualTo("OK(integer) 1");
+        assertThat(two.cli("CLUSTER", "SETSLOT", slot, "IMPORTING", firstId)).isEqualTo("OK");
+        assertThat(one.cli("CLUSTER", "SETSLOT", slot, "MIGRATING", secondId)).isEqualTo("OK");
+        assertThat(one.cli("GET", "{b}stays")).isEqualTo("\"v\"");
+        assertThat(one.cli("GET", "{b}gone")).isEqualTo(ask(HERE));
+        assertThat(one.cli("SET", "{b}gone", "v")).isEqualTo(ask(HERE));
+        assertThat(one.cli("MGET", "{b}gone", "{b}gone2")).isEqualTo(ask(HERE));
+        assertThat(one.cli("MGET", "{b}stays", "{b}gone")).isEqualTo(TRY_AGAIN);
+        assertThat(one.cli("MULTI") + one.cli("GET", "{b}stays")).isEqualTo("OKQUEUED");
+        assertThat(one.cli("SET", "{b}gone", "v")).isEqualTo(ask(HERE));
+        assertThat(one.cli("EXEC")).isEqualTo("(error) EXECABORT Transaction discarded because of previous errors.");
+        assertThat(two.cli("GET", "{b}gone")).isEqualTo(moved(HERE));
+        assertThat(two.cli("ASKING")).isEqualTo("OK");
+        assertThat(two.cli("SET", "{b}gone", "w")).isEqualTo("OK");
+        assertThat(two.cli("GET", "{b}gone")).isEqualTo(moved(HERE));
+        assertThat(two.cli("ASKING") + two.cli("GET", "{b}gone")).isEqualTo("OK\"w\"");
+        assertThat(two.cli("ASKING") + two.cli("MGET", "{b}gone", "{b}stays")).isEqualTo("OK" + TRY_AGAIN);
+        assertThat(two.cli("ASKING") + two.cli("PING") + two.cli("GET", "{b}gone")).isEqualTo("OKPONG" + moved(HERE));
+        assertThat(two.cli("ASKING") + two.cli("DEL", "{b}gone")).isEqualTo("OK(integer) 1");
     }
 
     @Test
     void scriptsRunWhileASlotMovesAndUseItsKeysThatAreHere() {
         String other = "(error) ERR Script attempted to access a non local key in a cluster node";
         String get = "return redis.call('GET', ARGV[1])";
-        one.ask("SET", "{b}stays", "v");
+        one.cli("SET", "{b}stays", "v");
         String slot = Integer.toString(HERE);
-        two.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", firstId);
-        one.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", secondId);
-        assertThat(one.ask("EVAL", get, "1", "{b}stays", "{b}stays")).isEqualTo("\"v\"");
-        assertThat(one.ask("EVAL", get, "1", "{b}stays", "{b}gone")).startsWith(other);
-        assertThat(one.ask("EVAL", get, "1", "{b}gone", "{b}gone")).isEqualTo(ask(HERE));
-        assertThat(one.ask("EVAL", "return redis.call('MGET', KEYS[1], '{b}gone')", "1", "{b}stays")).startsWith(other);
-        assertThat(one.ask("EVAL", "redis.call('SET', KEYS[1], 'x') return redis.call('GET', KEYS[1])", "1", "f")).isEqualTo("\"x\"");
-        assertThat(two.ask("EVAL", get, "1", "{a}k", "{a}k")).isEqualTo("(nil)");
-        assertThat(two.ask("ASKING") + two.ask("EVAL", get, "1", "{b}gone", "{b}gone")).isEqualTo("OK(nil)");
-        assertThat(two.ask("ASKING") + two.ask("EVAL", get, "0", "f")).startsWith("OK" + other);
+        two.cli("CLUSTER", "SETSLOT", slot, "IMPORTING", firstId);
+        one.cli("CLUSTER", "SETSLOT", slot, "MIGRATING", secondId);
+        assertThat(one.cli("EVAL", get, "1", "{b}stays", "{b}stays")).isEqualTo("\"v\"");
+        assertThat(one.cli("EVAL", get, "1", "{b}stays", "{b}gone")).startsWith(other);
+        assertThat(one.cli("EVAL", get, "1", "{b}gone", "{b}gone")).isEqualTo(ask(HERE));
+        assertThat(one.cli("EVAL", "return redis.call('MGET', KEYS[1], '{b}gone')", "1", "{b}stays")).startsWith(other);
+        assertThat(one.cli("EVAL", "redis.call('SET', KEYS[1], 'x') return redis.call('GET', KEYS[1])", "1", "f")).isEqualTo("\"x\"");
+        assertThat(two.cli("EVAL", get, "1", "{a}k", "{a}k")).isEqualTo("(nil)");
+        assertThat(two.cli("ASKING") + two.cli("EVAL", get, "1", "{b}gone", "{b}gone")).isEqualTo("OK(nil)");
+        assertThat(two.cli("ASKING") + two.cli("EVAL", get, "0", "f")).startsWith("OK" + other);
     }
 
     @Test
     void anExpiredKeyOfASlotThatLeavesIsAskedForElsewhere() {
-        one.ask("SET", "{b}old", "v", "PX", "1");
-        one.ask("DEBUG", "SLEEP", "0.005");
-        one.ask("CLUSTER", "SETSLOT", Integer.toString(HERE), "MIGRATING", secondId);
-        assertThat(one.ask("GET", "{b}old")).isEqualTo(ask(HERE));
+        one.cli("SET", "{b}old", "v", "PX", "1");
+        one.cli("DEBUG", "SLEEP", "0.005");
+        one.cli("CLUSTER", "SETSLOT", Integer.toString(HERE), "MIGRATING", secondId);
+        assertThat(one.cli("GET", "{b}old")).isEqualTo(ask(HERE));
     }
 
     @Test
     void aKeyOfASlotThatLeavesMayHaveALongName() {
-        one.ask("CLUSTER", "SETSLOT", Integer.toString(HERE), "MIGRATING", secondId);
-        assertThat(one.ask("GET", "{b}" + "x".repeat(17 << 20))).isEqualTo(ask(HERE));
+        one.cli("CLUSTER", "SETSLOT", Integer.toString(HERE), "MIGRATING", secondId);
+        assertThat(one.cli("GET", "{b}" + "x".repeat(17 << 20))).isEqualTo(ask(HERE));
     }
 
     @Test
     void whoAsksMayDoSoForAWholeTransaction() {
         String slot = Integer.toString(HERE);
-        two.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", firstId);
-        one.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", secondId);
-        assertThat(two.ask("ASKING") + two.ask("MULTI")).isEqualTo("OKOK");
-        assertThat(two.ask("SET", "{b}tx", "1") + two.ask("INCR", "{b}tx")).isEqualTo("QUEUEDQUEUED");
-        assertThat(two.ask("EXEC")).isEqualTo("1) OK\n2) (integer) 2");
-        assertThat(two.ask("GET", "{b}tx")).isEqualTo(moved(HERE));
-        assertThat(two.ask("MULTI") + two.ask("SET", "{b}tx", "1")).isEqualTo("OK" + moved(HERE));
-        assertThat(two.ask("DISCARD")).isEqualTo("OK");
-        assertThat(two.ask("ASKING") + two.ask("DEL", "{b}tx")).isEqualTo("OK(integer) 1");
+        two.cli("CLUSTER", "SETSLOT", slot, "IMPORTING", firstId);
+        one.cli("CLUSTER", "SETSLOT", slot, "MIGRATING", secondId);
+        assertThat(two.cli("ASKING") + two.cli("MULTI")).isEqualTo("OKOK");
+        assertThat(two.cli("SET", "{b}tx", "1") + two.cli("INCR", "{b}tx")).isEqualTo("QUEUEDQUEUED");
+        assertThat(two.cli("EXEC")).isEqualTo("1) OK\n2) (integer) 2");
+        assertThat(two.cli("GET", "{b}tx")).isEqualTo(moved(HERE));
+        assertThat(two.cli("MULTI") + two.cli("SET", "{b}tx", "1")).isEqualTo("OK" + moved(HERE));
+        assertThat(two.cli("DISCARD")).isEqualTo("OK");
+        assertThat(two.cli("ASKING") + two.cli("DEL", "{b}tx")).isEqualTo("OK(integer) 1");
     }
 
     @Test
     void aSlotWithoutAnOwnerIsNotServed() {
         String slot = Integer.toString(HERE);
-        one.ask("CLUSTER", "DELSLOTS", slot);
+        one.cli("CLUSTER", "DELSLOTS", slot);
         try {
-            assertThat(one.ask("GET", "{b}k")).isEqualTo("(error) CLUSTERDOWN Hash slot not served");
-            assertThat(one.ask("MGET", "{b}k", "{a}k")).isEqualTo("(error) CLUSTERDOWN Hash slot not served");
-            assertThat(one.ask("MGET", "{a}k", "{b}k")).isEqualTo(CROSS_SLOT);
-            assertThat(one.ask("GET", "{a}k")).isEqualTo(moved(THERE));
-            assertThat(one.ask("PING")).isEqualTo("PONG");
+            assertThat(one.cli("GET", "{b}k")).isEqualTo("(error) CLUSTERDOWN Hash slot not served");
+            assertThat(one.cli("MGET", "{b}k", "{a}k")).isEqualTo("(error) CLUSTERDOWN Hash slot not served");
+            assertThat(one.cli("MGET", "{a}k", "{b}k")).isEqualTo(CROSS_SLOT);
+            assertThat(one.cli("GET", "{a}k")).isEqualTo(moved(THERE));
+            assertThat(one.cli("PING")).isEqualTo("PONG");
         } finally {
-            one.ask("CLUSTER", "ADDSLOTS", slot);
+            one.cli("CLUSTER", "ADDSLOTS", slot);
         }
     }
 
     @Test
     void aClusterHasOneDatabase() {
-        assertThat(one.ask("SELECT", "0")).isEqualTo("OK");
-        assertThat(one.ask("SELECT", "1")).isEqualTo("(error) ERR SELECT is not allowed in cluster mode");
-        assertThat(one.ask("SELECT", "x")).isEqualTo("(error) ERR value is not an integer or out of range");
-        assertThat(one.ask("SWAPDB", "0", "1")).isEqualTo("(error) ERR SWAPDB is not allowed in cluster mode");
-        assertThat(one.ask("MOVE", "{b}k", "1")).isEqualTo("(error) ERR MOVE is not allowed in cluster mode");
+        assertThat(one.cli("SELECT", "0")).isEqualTo("OK");
+        assertThat(one.cli("SELECT", "1")).isEqualTo("(error) ERR SELECT is not allowed in cluster mode");
+        assertThat(one.cli("SELECT", "x")).isEqualTo("(error) ERR value is not an integer or out of range");
+        assertThat(one.cli("SWAPDB", "0", "1")).isEqualTo("(error) ERR SWAPDB is not allowed in cluster mode");
+        assertThat(one.cli("MOVE", "{b}k", "1")).isEqualTo("(error) ERR MOVE is not allowed in cluster mode");
     }
 }

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.LiveServer.Kind;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** Without cluster mode, the replication stream delivers a message to the subscribers of all replicas. */
@@ -25,12 +25,12 @@ class ReplicatedMessagesTest {
     void subscribersOfReplicasGetMessagesOfThePrimary(Kind first, Kind second, Kind third) {
         try (LiveServer primary = first.start(); LiveServer replica = second.start(); LiveServer last = third.start();
                 Connection publisher = primary.connect(); Connection atReplica = replica.connect();
-                Connection atLast = last.connect(); Wire one = Wire.to(replica); Wire two = Wire.to(last)) {
+                Connection atLast = last.connect(); Connection one = Connection.raw(replica); Connection two = Connection.raw(last)) {
             follow(atReplica, primary);
             follow(atLast, replica);
-            for (Wire each : new Wire[] {one, two}) {
-                each.ask("SUBSCRIBE", "news");
-                each.ask("SSUBSCRIBE", "shard");
+            for (Connection each : new Connection[] {one, two}) {
+                each.cli("SUBSCRIBE", "news");
+                each.cli("SSUBSCRIBE", "shard");
             }
             assertThat(publisher.ask("PUBLISH", "news", "one").text()).isEqualTo("0");
             publisher.ask("SPUBLISH", "shard", "two");
@@ -38,7 +38,7 @@ class ReplicatedMessagesTest {
             publisher.ask("SET", "a", "1");
             publisher.ask("PUBLISH", "news", "three");
             publisher.ask("EXEC");
-            for (Wire each : new Wire[] {one, two}) {
+            for (Connection each : new Connection[] {one, two}) {
                 assertThat(each.frame().items().get(2).text()).isEqualTo("one");
                 assertThat(each.frame().items().get(2).text()).isEqualTo("two");
                 assertThat(each.frame().items().get(2).text()).isEqualTo("three");

@@ -9,8 +9,8 @@ import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
 import io.granary.node.process.Shutdown.Wish;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.tier.Programs;
-import io.granary.slots.transcript.Connection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -268,7 +268,7 @@ class SavesTest {
                 client.ask("SET", "k" + i, "v");
             }
             assertThat(persistence(client, "rdb_changes_since_last_save")).isEqualTo("20");
-            try (Wire wire = Wire.to(server)) {
+            try (Connection wire = Connection.raw(server)) {
                 // in one piece, so that all of them run during the save
                 wire.send("BGSAVE\r\nINFO persistence\r\nBGSAVE\r\nBGSAVE SCHEDULE\r\nSAVE\r\nSET after cut\r\n");
                 assertThat(wire.reply()).isEqualTo("Background saving started");

@@ -3,6 +3,7 @@ package io.granary.node.conformance;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.granary.node.kit.LiveServer;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.transcript.Shrinking;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -34,9 +35,9 @@ class ScriptCallsDifferentialTest {
     @ValueSource(strings = {"2", "3"})
     void randomScriptsReturnWhatRedisServerReturns(String protocol) {
         try (LiveServer redisServer = LiveServer.Kind.REDIS.start(); LiveServer node = LiveServer.Kind.GRANARY.start();
-                Wire redis = Wire.to(redisServer); Wire granary = Wire.to(node)) {
-            redis.ask("HELLO", protocol);
-            granary.ask("HELLO", protocol);
+                Connection redis = Connection.raw(redisServer); Connection granary = Connection.raw(node)) {
+            redis.cli("HELLO", protocol);
+            granary.cli("HELLO", protocol);
             for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
                 List<String> statements = new RandomCallingScripts(seed).next(STATEMENTS);
                 if (difference(statements, redis, granary) != null) {
@@ -48,9 +49,9 @@ class ScriptCallsDifferentialTest {
     }
 
     /** Describes the difference between the replies or the data; null if there is none. */
-    private static String difference(List<String> statements, Wire redis, Wire granary) {
-        redis.ask("FLUSHALL");
-        granary.ask("FLUSHALL");
+    private static String difference(List<String> statements, Connection redis, Connection granary) {
+        redis.cli("FLUSHALL");
+        granary.cli("FLUSHALL");
         for (int from = 0; from < statements.size(); from += STATEMENTS_PER_SCRIPT) {
             int to = Math.min(statements.size(), from + STATEMENTS_PER_SCRIPT);
             String found = compare(RandomCallingScripts.script(statements.subList(from, to)), redis, granary);
@@ -61,9 +62,9 @@ class ScriptCallsDifferentialTest {
         return compare(DATA, redis, granary);
     }
 
-    private static String compare(String script, Wire redis, Wire granary) {
-        String expected = redis.ask("EVAL", script, "0");
-        String received = granary.ask("EVAL", script, "0");
+    private static String compare(String script, Connection redis, Connection granary) {
+        String expected = redis.cli("EVAL", script, "0");
+        String received = granary.cli("EVAL", script, "0");
         return expected.equals(received) ? null : script + "\nredis-server: " + expected + "\nhere:         " + received;
     }
 }

@@ -3,6 +3,7 @@ package io.granary.node.conformance;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.granary.node.kit.LiveServer;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.transcript.Shrinking;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,29 +35,29 @@ class SeveralClientsDifferentialTest {
     /** A server and its clients. */
     private static final class Side implements AutoCloseable {
         private final LiveServer server;
-        private final List<Wire> clients = new ArrayList<>();
+        private final List<Connection> clients = new ArrayList<>();
 
         Side(LiveServer server) {
             this.server = server;
             for (int i = 0; i < CLIENTS; i++) {
-                clients.add(Wire.to(server));
+                clients.add(Connection.raw(server));
             }
         }
 
         String ask(Step step) {
-            return clients.get(step.client()).ask(step.request().split(" "));
+            return clients.get(step.client()).cli(step.request().split(" "));
         }
 
         void reset() {
-            for (Wire client : clients) {
-                client.ask("RESET");
+            for (Connection client : clients) {
+                client.cli("RESET");
             }
-            clients.getFirst().ask("FLUSHALL");
+            clients.getFirst().cli("FLUSHALL");
         }
 
         @Override
         public void close() {
-            clients.forEach(Wire::close);
+            clients.forEach(Connection::close);
             server.close();
         }
     }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -69,20 +69,20 @@ class ShardChannelsTest {
         Stream.of(first, second, replica).filter(server -> server != null).forEach(LiveServer::close);
     }
 
-    private static String texts(Wire subscriber) {
+    private static String texts(Connection subscriber) {
         return String.join(" ", subscriber.frame().items().stream().map(item -> item.text()).toList());
     }
 
     @Test
     void aMessageReachesTheSubscribersOfAllNodes() {
-        try (Wire one = Wire.to(first); Wire two = Wire.to(second); Wire three = Wire.to(replica)) {
-            Map<LiveServer, Wire> subscribers = Map.of(first, one, second, two, replica, three);
-            subscribers.values().forEach(each -> each.ask("SUBSCRIBE", "news"));
+        try (Connection one = Connection.raw(first); Connection two = Connection.raw(second); Connection three = Connection.raw(replica)) {
+            Map<LiveServer, Connection> subscribers = Map.of(first, one, second, two, replica, three);
+            subscribers.values().forEach(each -> each.cli("SUBSCRIBE", "news"));
             for (LiveServer server : subscribers.keySet()) {
                 for (int length : new int[] {0, 10, 10_000, 3_000_000}) {
                     String text = "t".repeat(length);
-                    try (Wire publisher = Wire.to(server)) {
-                        assertThat(publisher.ask("PUBLISH", "news", text)).isEqualTo("(integer) 1");
+                    try (Connection publisher = Connection.raw(server)) {
+                        assertThat(publisher.cli("PUBLISH", "news", text)).isEqualTo("(integer) 1");
                     }
                     subscribers.values().forEach(each -> assertThat(texts(each)).isEqualTo("message news " + text));
                 }
@@ -93,13 +93,13 @@ class ShardChannelsTest {
     @Test
     void aShardChannelIsServedByItsShardAlone() {
         String moved = "(error) MOVED 3300 127.0.0.1:" + first.port();
-        try (Wire client = Wire.to(second)) {
-            assertThat(client.ask("SSUBSCRIBE", NEAR)).isEqualTo(moved);
-            assertThat(client.ask("SPUBLISH", NEAR, "x")).isEqualTo(moved);
-            assertThat(client.ask("SUNSUBSCRIBE", NEAR)).isEqualTo(moved);
-            assertThat(client.ask("SSUBSCRIBE", NEAR, FAR)).startsWith("(error) CROSSSLOT");
-            assertThat(client.ask("SSUBSCRIBE", FAR + "1")).contains("ssubscribe");
-            assertThat(client.ask("SSUBSCRIBE", FAR + "2")).contains("(integer) 2");
+        try (Connection client = Connection.raw(second)) {
+            assertThat(client.cli("SSUBSCRIBE", NEAR)).isEqualTo(moved);
+            assertThat(client.cli("SPUBLISH", NEAR, "x")).isEqualTo(moved);
+            assertThat(client.cli("SUNSUBSCRIBE", NEAR)).isEqualTo(moved);
+            assertThat(client.cli("SSUBSCRIBE", NEAR, FAR)).startsWith("(error) CROSSSLOT");
+            assertThat(client.cli("SSUBSCRIBE", FAR + "1")).contains("ssubscribe");
+            assertThat(client.cli("SSUBSCRIBE", FAR + "2")).contains("(integer) 2");
             client.request("SUNSUBSCRIBE");
             assertThat(client.reply()).contains("sunsubscribe");
             assertThat(client.reply()).contains("sunsubscribe").contains("(integer) 0");
@@ -108,14 +108,15 @@ class ShardChannelsTest {
 
     @Test
     void aMessageOfAShardChannelReachesAllNodesOfTheShard() {
-        try (Wire atPrimary = Wire.to(first); Wire atReplica = Wire.to(replica); Wire publisher = Wire.to(first);
-                Wire other = Wire.to(replica)) {
-            atPrimary.ask("SSUBSCRIBE", NEAR);
-            assertThat(atReplica.ask("SSUBSCRIBE", NEAR)).contains("ssubscribe");
-            assertThat(publisher.ask("SPUBLISH", NEAR, "one")).isEqualTo("(integer) 1");
+        try (Connection atPrimary = Connection.raw(first); Connection atReplica = Connection.raw(replica);
+                Connection publisher = Connection.raw(first);
+                Connection other = Connection.raw(replica)) {
+            atPrimary.cli("SSUBSCRIBE", NEAR);
+            assertThat(atReplica.cli("SSUBSCRIBE", NEAR)).contains("ssubscribe");
+            assertThat(publisher.cli("SPUBLISH", NEAR, "one")).isEqualTo("(integer) 1");
             assertThat(texts(atReplica)).isEqualTo("smessage {b} one");
             assertThat(texts(atPrimary)).isEqualTo("smessage {b} one");
-            assertThat(other.ask("SPUBLISH", NEAR, "two")).isEqualTo("(integer) 1");
+            assertThat(other.cli("SPUBLISH", NEAR, "two")).isEqualTo("(integer) 1");
             assertThat(texts(atReplica)).isEqualTo("smessage {b} two");
             assertThat(texts(atPrimary)).isEqualTo("smessage {b} two");
         }
@@ -124,18 +125,18 @@ class ShardChannelsTest {
     @Test
     void aSlotThatMovesTakesItsSubscribersAway() {
         // slot 15495 moves from the second shard to the first, and back
-        try (Connection one = first.connect(); Connection two = second.connect(); Wire atSource = Wire.to(second);
-                Wire atTarget = Wire.to(first)) {
+        try (Connection one = first.connect(); Connection two = second.connect(); Connection atSource = Connection.raw(second);
+                Connection atTarget = Connection.raw(first)) {
             String firstId = one.ask("CLUSTER", "MYID").text();
             String secondId = two.ask("CLUSTER", "MYID").text();
-            atSource.ask("SSUBSCRIBE", FAR, FAR + "more");
+            atSource.cli("SSUBSCRIBE", FAR, FAR + "more");
             atSource.reply();
-            atSource.ask("SSUBSCRIBE", "{d}");
+            atSource.cli("SSUBSCRIBE", "{d}");
             one.ask("CLUSTER", "SETSLOT", "15495", "IMPORTING", secondId);
             two.ask("CLUSTER", "SETSLOT", "15495", "MIGRATING", firstId);
-            assertThat(atTarget.ask("SSUBSCRIBE", FAR)).startsWith("(error) MOVED 15495 ");
-            atTarget.ask("ASKING");
-            assertThat(atTarget.ask("SSUBSCRIBE", FAR)).contains("ssubscribe");
+            assertThat(atTarget.cli("SSUBSCRIBE", FAR)).startsWith("(error) MOVED 15495 ");
+            atTarget.cli("ASKING");
+            assertThat(atTarget.cli("SSUBSCRIBE", FAR)).contains("ssubscribe");
             assertThat(two.ask("SPUBLISH", FAR, "still here").text()).isEqualTo("1");
             assertThat(texts(atSource)).isEqualTo("smessage {a} still here");
             one.ask("CLUSTER", "SETSLOT", "15495", "NODE", firstId);
@@ -146,8 +147,8 @@ class ShardChannelsTest {
                 // Redis 7.0 does not unsubscribe these clients
                 assertThat(atTarget.reply()).contains("sunsubscribe").contains("\"{a}\"").contains("(integer) 0");
             }
-            assertThat(atSource.ask("SSUBSCRIBE", FAR)).startsWith("(error) MOVED 15495 ");
-            assertThat(atTarget.ask("SSUBSCRIBE", FAR)).contains("ssubscribe");
+            assertThat(atSource.cli("SSUBSCRIBE", FAR)).startsWith("(error) MOVED 15495 ");
+            assertThat(atTarget.cli("SSUBSCRIBE", FAR)).contains("ssubscribe");
             // the import gives the new owner a greater epoch than those that it knows, so that the old owner cannot take the slot back
             await().until(() -> currentEpoch(two).equals(currentEpoch(one)));
             two.ask("CLUSTER", "SETSLOT", "15495", "IMPORTING", firstId);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.EitherServer;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 
@@ -17,10 +17,11 @@ class SlowSubscriberTest extends OnEitherServer {
 
     @Test
     void aSubscriberThatDoesNotReadIsDisconnected() {
-        try (Connection publisher = server.connect(); Wire slow = Wire.to(server.port(), 4096); Wire quick = Wire.to(server)) {
+        try (Connection publisher = server.connect(); Connection slow = Connection.raw(server.port(), 4096);
+                Connection quick = Connection.raw(server)) {
             publisher.ask("CONFIG", "SET", "client-output-buffer-limit", "pubsub 2mb 0 0");
-            slow.ask("SUBSCRIBE", "news");
-            quick.ask("SUBSCRIBE", "news");
+            slow.cli("SUBSCRIBE", "news");
+            quick.cli("SUBSCRIBE", "news");
             String text = "n".repeat(TEXT_BYTES);
             int messages = 0;
             while (messages < 1_000 && publisher.ask("PUBLISH", "news", text).text().equals("2")) {
@@ -37,9 +38,9 @@ class SlowSubscriberTest extends OnEitherServer {
 
     @Test
     void theSoftLimitGivesASubscriberTime() {
-        try (Connection publisher = server.connect(); Wire slow = Wire.to(server.port(), 4096)) {
+        try (Connection publisher = server.connect(); Connection slow = Connection.raw(server.port(), 4096)) {
             publisher.ask("CONFIG", "SET", "client-output-buffer-limit", "pubsub 0 100k 1");
-            slow.ask("SUBSCRIBE", "soft");
+            slow.cli("SUBSCRIBE", "soft");
             publisher.ask("PUBLISH", "soft", "n".repeat(10_000_000));
             assertThat(publisher.ask("PUBLISH", "soft", "still there").text()).isEqualTo("1");
             await().until(() -> publisher.ask("PUBLISH", "soft", "x").text().equals("0"));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** A node that becomes a replica without a link to its primary refuses transactions that were queued before. */
@@ -14,14 +15,14 @@ class StaleTransactionsTest {
     @ParameterizedTest
     @EitherServer
     void whatAStaleReplicaRefusesIsRefusedInExecToo(LiveServer.Kind kind) {
-        try (LiveServer server = kind.start("--replica-serve-stale-data", "no"); Wire client = Wire.to(server);
-                Wire operator = Wire.to(server)) {
+        try (LiveServer server = kind.start("--replica-serve-stale-data", "no"); Connection client = Connection.raw(server);
+                Connection operator = Connection.raw(server)) {
             for (String[] request : QUEUED) {
-                client.ask("MULTI");
-                assertThat(client.ask(request)).isEqualTo("QUEUED");
-                operator.ask("REPLICAOF", "127.0.0.1", "1");
-                assertThat(client.ask("EXEC")).startsWith("(error) EXECABORT Transaction discarded because of: MASTERDOWN ");
-                operator.ask("REPLICAOF", "NO", "ONE");
+                client.cli("MULTI");
+                assertThat(client.cli(request)).isEqualTo("QUEUED");
+                operator.cli("REPLICAOF", "127.0.0.1", "1");
+                assertThat(client.cli("EXEC")).startsWith("(error) EXECABORT Transaction discarded because of: MASTERDOWN ");
+                operator.cli("REPLICAOF", "NO", "ONE");
             }
         }
     }

@@ -7,7 +7,7 @@ import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.LiveServer;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -157,11 +157,11 @@ class StatisticsTest {
     @Test
     void commandsConnectionsAndBytesOfAllClientsAreSummed() {
         InfoText before = InfoText.of(client, "stats");
-        List<Wire> clients = new ArrayList<>();
+        List<Connection> clients = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
-            clients.add(Wire.to(server));
+            clients.add(Connection.raw(server));
         }
-        for (Wire each : clients) {
+        for (Connection each : clients) {
             each.send("PING\r\n".repeat(50));
             for (int i = 0; i < 50; i++) {
                 each.reply();
@@ -178,17 +178,17 @@ class StatisticsTest {
         assertThat(written).isBetween(400L * "+PONG\r\n".length(), 400L * "+PONG\r\n".length() + 20_000);
         await().until(() -> InfoText.of(client, "clients").number("connected_clients")
                 == client.ask("CLIENT", "LIST").text().lines().count());
-        clients.forEach(Wire::close);
+        clients.forEach(Connection::close);
     }
 
     @Test
     void resetstatForgetsWhatWasCountedByAllThreads() {
-        List<Wire> clients = new ArrayList<>();
+        List<Connection> clients = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            Wire each = Wire.to(server);
+            Connection each = Connection.raw(server);
             clients.add(each);
-            each.ask("GET", "missing");
-            each.ask("NOSUCH");
+            each.cli("GET", "missing");
+            each.cli("NOSUCH");
         }
         client.ask("CONFIG", "RESETSTAT");
         InfoText info = InfoText.of(client, "everything");
@@ -199,9 +199,9 @@ class StatisticsTest {
         assertThat(info.number("keyspace_misses")).isZero();
         assertThat(info.number("total_error_replies")).isZero();
         assertThat(client.ask("LATENCY", "HISTOGRAM", "get").items()).isEmpty();
-        clients.getFirst().ask("GET", "missing");
+        clients.getFirst().cli("GET", "missing");
         assertCalls(InfoText.of(client, "commandstats"), "get", 1, 0, 0);
-        clients.forEach(Wire::close);
+        clients.forEach(Connection::close);
     }
 
     @Test

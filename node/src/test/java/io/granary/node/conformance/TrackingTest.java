@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.InfoText;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -18,15 +18,15 @@ import org.junit.jupiter.params.ParameterizedClass;
 @EitherServer({"GRANARY", "REDIS_8"})
 class TrackingTest extends OnEitherServer {
 
-    private Wire client;
+    private Connection client;
     private Connection other;
 
     @BeforeEach
     void connect() {
         other = server.connect();
         other.ask("FLUSHALL");
-        client = Wire.to(server);
-        client.ask("HELLO", "3");
+        client = Connection.raw(server);
+        client.cli("HELLO", "3");
     }
 
     @AfterEach
@@ -155,16 +155,16 @@ class TrackingTest extends OnEitherServer {
     @Test
     void messagesGoToTheClientThatWasNamed() {
         String id;
-        try (Wire receiver = Wire.to(server)) {
-            id = receiver.ask("CLIENT", "ID").replace("(integer) ", "");
-            receiver.ask("SUBSCRIBE", "__redis__:invalidate");
+        try (Connection receiver = Connection.raw(server)) {
+            id = receiver.cli("CLIENT", "ID").replace("(integer) ", "");
+            receiver.cli("SUBSCRIBE", "__redis__:invalidate");
             assertThat(replies("CLIENT TRACKING ON REDIRECT " + id, "CLIENT GETREDIR", "GET a", "SET a 1"))
                     .containsExactly("OK", "(integer) " + id, "(nil)", "OK");
             assertThat(receiver.reply()).isEqualTo(
                     "1) \"message\"\n2) \"__redis__:invalidate\"\n3) 1) \"a\"");
         }
         await().until(() -> !other.ask("CLIENT", "LIST").text().contains("id=" + id + " "));
-        client.ask("GET", "a");
+        client.cli("GET", "a");
         other.ask("SET", "a", "2");
         assertThat(next()).startsWith("tracking-redir-broken");
         assertThat(other.ask("CLIENT", "LIST").text()).contains(" flags=tR ");
@@ -191,7 +191,7 @@ class TrackingTest extends OnEitherServer {
     void manyKeysTooManyAreForgottenWithoutACommand() {
         client.request("CLIENT", "TRACKING", "ON").reply();
         for (int i = 0; i < 500; i++) {
-            client.ask("GET", "key:" + i);
+            client.cli("GET", "key:" + i);
         }
         other.ask("CONFIG", "SET", "tracking-table-max-keys", "1");
         await().until(() -> InfoText.of(other, "stats").number("tracking_total_keys") == 1);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.RequestEncoder;
+import io.granary.slots.kit.Connection;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -27,7 +28,7 @@ class WireProtocolTest extends OnEitherServer {
         return bytes.toByteArray();
     }
 
-    private static void assertEchoes(Wire client, int requests) {
+    private static void assertEchoes(Connection client, int requests) {
         for (int i = 0; i < requests; i++) {
             assertThat(client.reply()).isEqualTo("\"message " + i + "\"");
         }
@@ -35,7 +36,7 @@ class WireProtocolTest extends OnEitherServer {
 
     @Test
     void aHundredRequestsInOneWriteGetAHundredReplies() {
-        try (Wire client = Wire.to(server)) {
+        try (Connection client = Connection.raw(server)) {
             client.send(pipeline(100));
             assertEchoes(client, 100);
         }
@@ -43,7 +44,7 @@ class WireProtocolTest extends OnEitherServer {
 
     @Test
     void requestsMayComeByteByByte() {
-        try (Wire client = Wire.to(server)) {
+        try (Connection client = Connection.raw(server)) {
             for (byte b : pipeline(5)) {
                 client.send(new byte[] {b});
             }
@@ -65,14 +66,14 @@ class WireProtocolTest extends OnEitherServer {
         }
         byte[] request = RequestEncoder.encode("SET", "k", "v".repeat(length));
         assertThat(request).hasSize(bytes);
-        try (Wire client = Wire.to(server)) {
+        try (Connection client = Connection.raw(server)) {
             assertThat(client.send(request).reply()).isEqualTo("OK");
-            assertThat(client.ask("STRLEN", "k")).isEqualTo("(integer) " + length);
+            assertThat(client.cli("STRLEN", "k")).isEqualTo("(integer) " + length);
             client.send(Arrays.copyOf(request, bytes - 1)).send(new byte[] {'\n'}).send(request).send(request);
             assertThat(client.reply()).isEqualTo("OK");
             assertThat(client.reply()).isEqualTo("OK");
             assertThat(client.reply()).isEqualTo("OK");
-            assertThat(client.ask("PING")).isEqualTo("PONG");
+            assertThat(client.cli("PING")).isEqualTo("PONG");
         }
     }
 
@@ -80,7 +81,7 @@ class WireProtocolTest extends OnEitherServer {
     @ValueSource(ints = {512, 1024, 4096, 16 * 1024, 32 * 1024, 65_000})
     void anInlineRequestMayHaveAnyLengthUpTo64Kilobytes(int bytes) {
         String message = "m".repeat(bytes - "ECHO \r\n".length());
-        try (Wire client = Wire.to(server)) {
+        try (Connection client = Connection.raw(server)) {
             assertThat(client.send("ECHO " + message + "\r\n").reply()).isEqualTo("\"" + message + "\"");
             assertThat(client.send("ECHO " + message + "x\n").reply()).isEqualTo("\"" + message + "x\"");
         }
@@ -99,16 +100,16 @@ class WireProtocolTest extends OnEitherServer {
         "$4                                 | (error) ERR unknown command '$4', with args beginning with: ",
         "GET / HTTP/1.1                     | (error) ERR wrong number of arguments for 'get' command"})
     void inlineRequestsAreSplitAsAShellWould(String line, String reply) {
-        try (Wire client = Wire.to(server)) {
+        try (Connection client = Connection.raw(server)) {
             client.send(line.strip() + "\r\n");
             assertThat(client.reply().strip()).isEqualTo(reply.strip());
-            assertThat(client.ask("PING")).isEqualTo("PONG");
+            assertThat(client.cli("PING")).isEqualTo("PONG");
         }
     }
 
     @Test
     void whatAsksForNothingIsPassedOver() {
-        try (Wire client = Wire.to(server)) {
+        try (Connection client = Connection.raw(server)) {
             client.send("\r\n\n\r\n*0\r\n*-1\r\n   \r\nPING\r\n\r\n*1\r\n$4\r\nPING\r\n");
             assertThat(client.reply()).isEqualTo("PONG");
             assertThat(client.reply()).isEqualTo("PONG");
@@ -127,7 +128,7 @@ class WireProtocolTest extends OnEitherServer {
         "ECHO \"open\\r\\n                | unbalanced quotes in request",
         "ECHO \"a\"b\\r\\n                | unbalanced quotes in request"})
     void whatIsNoRequestEndsTheConnectionAfterEarlierReplies(String bytes, String reason) {
-        try (Wire client = Wire.to(server)) {
+        try (Connection client = Connection.raw(server)) {
             client.send("PING\r\n" + bytes.strip().replace("\\r\\n", "\r\n") + "PING\r\n");
             assertThat(client.rest()).isEqualTo("+PONG\r\n-ERR Protocol error: " + reason + "\r\n");
         }
@@ -135,7 +136,7 @@ class WireProtocolTest extends OnEitherServer {
 
     @Test
     void linesThatNeverEndAreRefused() {
-        try (Wire client = Wire.to(server); Wire count = Wire.to(server); Wire bulk = Wire.to(server)) {
+        try (Connection client = Connection.raw(server); Connection count = Connection.raw(server); Connection bulk = Connection.raw(server)) {
             assertThat(client.send("x".repeat(70_000)).frame().text())
                     .isEqualTo("ERR Protocol error: too big inline request");
             assertThat(count.send("*" + "1".repeat(70_000)).frame().text())
@@ -150,12 +151,12 @@ class WireProtocolTest extends OnEitherServer {
         "POST / HTTP/1.1\r\nHost: localhost\r\n\r\nSET a 1\r\n", "Host: localhost\r\nSET a 1\r\n", "post\r\n",
         "*1\r\n$4\r\nPOST\r\nPING\r\n", "*2\r\n$5\r\nhost:\r\n$1\r\nx\r\nPING\r\n"})
     void browsersAreCutOffWithoutAWord(String bytes) {
-        try (Wire client = Wire.to(server)) {
+        try (Connection client = Connection.raw(server)) {
             client.send(bytes);
             assertThat(client.rest()).isEmpty();
         }
-        try (Wire client = Wire.to(server)) {
-            assertThat(client.ask("EXISTS", "a")).isEqualTo("(integer) 0");
+        try (Connection client = Connection.raw(server)) {
+            assertThat(client.cli("EXISTS", "a")).isEqualTo("(integer) 0");
         }
         if (server instanceof TestNode node) {
             assertThat(node.log()).contains(
@@ -165,17 +166,17 @@ class WireProtocolTest extends OnEitherServer {
 
     @Test
     void aRequestOfWhichHalfCameIsForgottenWithItsClient() {
-        try (Wire client = Wire.to(server)) {
+        try (Connection client = Connection.raw(server)) {
             client.send("*3\r\n$3\r\nSET\r\n$4\r\nhalf\r\n$5\r\nval");
         }
-        try (Wire client = Wire.to(server)) {
-            assertThat(client.ask("EXISTS", "half")).isEqualTo("(integer) 0");
+        try (Connection client = Connection.raw(server)) {
+            assertThat(client.cli("EXISTS", "half")).isEqualTo("(integer) 0");
         }
     }
 
     @Test
     void whoSendsNoMoreStillGetsTheReplies() {
-        try (Wire client = Wire.to(server)) {
+        try (Connection client = Connection.raw(server)) {
             client.send("PING\r\nPING\r\nECHO hello\r\n").sendNoMore();
             assertThat(client.rest()).isEqualTo("+PONG\r\n+PONG\r\n$5\r\nhello\r\n");
         }
@@ -183,16 +184,16 @@ class WireProtocolTest extends OnEitherServer {
 
     @Test
     void afterQuitNothingRuns() {
-        try (Wire client = Wire.to(server)) {
+        try (Connection client = Connection.raw(server)) {
             client.send("PING\r\nQUIT\r\nSET quit 1\r\n");
             assertThat(client.rest()).isEqualTo("+PONG\r\n+OK\r\n");
         }
-        try (Wire client = Wire.to(server)) {
-            assertThat(client.ask("EXISTS", "quit")).isEqualTo("(integer) 0");
+        try (Connection client = Connection.raw(server)) {
+            assertThat(client.cli("EXISTS", "quit")).isEqualTo("(integer) 0");
             client.send("*1\r\n$4\r\nPING\r\n*1\r\n$4\r\nQUIT\r\n*x\r\n");
             assertThat(client.rest()).as("nothing is said of what stands behind").isEqualTo("+PONG\r\n+OK\r\n");
         }
-        try (Wire client = Wire.to(server)) {
+        try (Connection client = Connection.raw(server)) {
             client.send(RequestEncoder.encode("QUIT", "now"));
             assertThat(client.rest()).isEqualTo("+OK\r\n");
         }
@@ -205,8 +206,8 @@ class WireProtocolTest extends OnEitherServer {
             all[i] = (byte) i;
         }
         String text = new String(all, StandardCharsets.ISO_8859_1);
-        try (Wire client = Wire.to(server)) {
-            assertThat(client.ask("SET", text, text + text)).isEqualTo("OK");
+        try (Connection client = Connection.raw(server)) {
+            assertThat(client.cli("SET", text, text + text)).isEqualTo("OK");
             client.request("GET", text);
             assertThat(client.frame().text()).isEqualTo(text + text);
         }

@@ -2,6 +2,7 @@ package io.granary.node.conformance;
 
 import static org.awaitility.Awaitility.await;
 
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -10,20 +11,20 @@ import org.junit.jupiter.api.BeforeEach;
 /** Base class for tests of blocking commands: one client writes, and the others wait for its writes. */
 abstract class WithWaitingClients extends OnEitherServer {
 
-    final List<Wire> waiting = new ArrayList<>();
+    final List<Connection> waiting = new ArrayList<>();
 
     @SuppressWarnings("NullAway.Init")
-    Wire writer;
+    Connection writer;
 
     @BeforeEach
     void connect() {
-        writer = Wire.to(server);
-        writer.ask("FLUSHALL");
+        writer = Connection.raw(server);
+        writer.cli("FLUSHALL");
     }
 
     @AfterEach
     void disconnect() {
-        waiting.forEach(Wire::close);
+        waiting.forEach(Connection::close);
         waiting.clear();
         writer.close();
         await().until(() -> blocked() == 0);
@@ -31,16 +32,16 @@ abstract class WithWaitingClients extends OnEitherServer {
 
     /** The number of blocked clients. */
     final int blocked() {
-        try (Wire asking = Wire.to(server)) {
+        try (Connection asking = Connection.raw(server)) {
             return asking.request("INFO", "clients").frame().text().lines().filter(line -> line.startsWith("blocked_clients:"))
                     .mapToInt(line -> Integer.parseInt(line.substring(line.indexOf(':') + 1).strip())).sum();
         }
     }
 
     /** Sends a request, and returns when its client is blocked. */
-    final Wire waits(String... request) {
+    final Connection waits(String... request) {
         int before = blocked();
-        Wire client = Wire.to(server).request(request);
+        Connection client = Connection.raw(server).request(request);
         waiting.add(client);
         await().until(() -> blocked() == before + 1);
         return client;

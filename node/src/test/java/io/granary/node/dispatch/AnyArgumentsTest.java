@@ -2,9 +2,9 @@ package io.granary.node.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +36,7 @@ class AnyArgumentsTest {
             "ACLCAT", "PATTERN", "MODULE", "127.0.0.1", "127.0.0.1:1", "IMPORTING", "STABLE", "NODE", "a".repeat(40), "HARD",
             "\0", "\u00ff\u00fe", "\r\n", "x".repeat(300), "x".repeat(70_000));
 
-    private static List<String> commands(Wire wire) {
+    private static List<String> commands(Connection wire) {
         List<String> names = new ArrayList<>();
         for (Frame row : ((Frame.Array) wire.request("COMMAND").frame()).items()) {
             List<Frame> columns = ((Frame.Array) row).items();
@@ -54,12 +54,12 @@ class AnyArgumentsTest {
     void anyArgumentsAreAnswered(long seed, String clustered) {
         Random random = new Random(seed);
         AtomicBoolean over = new AtomicBoolean();
-        try (TestNode node = TestNode.start("--cluster-enabled", clustered); Wire wire = Wire.to(node);
-                Wire observer = Wire.to(node); Wire subscriber = Wire.to(node)) {
-            String id = wire.ask("CLIENT", "ID").replaceAll("\\D", "");
+        try (TestNode node = TestNode.start("--cluster-enabled", clustered); Connection wire = Connection.raw(node);
+                Connection observer = Connection.raw(node); Connection subscriber = Connection.raw(node)) {
+            String id = wire.cli("CLIENT", "ID").replaceAll("\\D", "");
             Thread.startVirtualThread(() -> unblock(node, id, over));
             if (clustered.equals("yes")) {
-                wire.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+                wire.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
             }
             List<String> commands = commands(wire);
             String data = state(observer);
@@ -69,7 +69,7 @@ class AnyArgumentsTest {
                     request.add(WORDS.get(random.nextInt(WORDS.size())));
                 }
                 // these commands have one reply for each channel
-                Wire client = request.getFirst().endsWith("subscribe") ? subscriber : wire;
+                Connection client = request.getFirst().endsWith("subscribe") ? subscriber : wire;
                 try {
                     boolean refused = client.request(request.toArray(String[]::new)).frame().isError();
                     String after = state(observer);
@@ -88,15 +88,15 @@ class AnyArgumentsTest {
     }
 
     /** The digest of all data. */
-    private static String state(Wire observer) {
-        return observer.ask("DEBUG", "DIGEST");
+    private static String state(Connection observer) {
+        return observer.cli("DEBUG", "DIGEST");
     }
 
     /** Ends commands that wait for data: by chance, some of them would do so for ever. */
     private static void unblock(TestNode node, String id, AtomicBoolean over) {
         while (!over.get()) {
-            try (Wire operator = Wire.to(node)) {
-                operator.ask("CLIENT", "UNBLOCK", id);
+            try (Connection operator = Connection.raw(node)) {
+                operator.cli("CLIENT", "UNBLOCK", id);
             } catch (UncheckedIOException _) {
                 // the node has ended, or a random command has closed this connection
             }

@@ -2,9 +2,9 @@ package io.granary.node.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -40,7 +40,7 @@ class IsolationTest {
         return request;
     }
 
-    private static long act(int role, Wire client, Random random) {
+    private static long act(int role, Connection client, Random random) {
         if (role < 4) {
             return transfer(client, random);
         }
@@ -48,15 +48,15 @@ class IsolationTest {
     }
 
     /** Moves money between two accounts of a bank, sometimes with WATCH. */
-    private static long transfer(Wire client, Random random) {
+    private static long transfer(Connection client, Random random) {
         int bank = random.nextInt(BANKS);
         String from = account(bank, random.nextInt(ACCOUNTS));
         String to = account(bank, random.nextInt(ACCOUNTS));
         String amount = Integer.toString(random.nextInt(50));
         boolean watching = random.nextBoolean();
         if (watching) {
-            client.ask("WATCH", from, to);
-            client.ask("GET", from);
+            client.cli("WATCH", from, to);
+            client.cli("GET", from);
         }
         client.request("MULTI").request("DECRBY", from, amount).request("INCRBY", to, amount);
         if (random.nextInt(20) == 0) {
@@ -72,7 +72,7 @@ class IsolationTest {
     }
 
     /** Reads all accounts of a bank in one step. */
-    private static long audit(Wire client, Random random) {
+    private static long audit(Connection client, Random random) {
         String[] request = accounts(random.nextInt(BANKS), "MGET");
         client.request(request);
         long sum = client.frame().items().stream().mapToLong(item -> Long.parseLong(item.text())).sum();
@@ -81,26 +81,26 @@ class IsolationTest {
     }
 
     /** Runs commands of an operator, and commands that scan all keys. */
-    private static long disturb(Wire client, Random random) {
+    private static long disturb(Connection client, Random random) {
         switch (random.nextInt(10)) {
-            case 0 -> assertThat(client.ask("DBSIZE")).isEqualTo("(integer) " + ACCOUNTS * BANKS);
+            case 0 -> assertThat(client.cli("DBSIZE")).isEqualTo("(integer) " + ACCOUNTS * BANKS);
             case 1 -> {
                 client.request("KEYS", "*");
                 assertThat(client.frame().items()).hasSize(ACCOUNTS * BANKS);
             }
-            case 2 -> assertThat(client.ask("RANDOMKEY")).startsWith("\"{bank");
-            case 3 -> client.ask("CLIENT", "LIST");
-            case 4 -> client.ask("INFO", "everything");
-            case 5 -> client.ask("CLIENT", "PAUSE", "1", "WRITE");
-            case 6 -> client.ask("CONFIG", "SET", "maxmemory-policy", random.nextBoolean() ? "allkeys-lfu" : "noeviction");
-            case 7 -> client.ask("CONFIG", "RESETSTAT");
+            case 2 -> assertThat(client.cli("RANDOMKEY")).startsWith("\"{bank");
+            case 3 -> client.cli("CLIENT", "LIST");
+            case 4 -> client.cli("INFO", "everything");
+            case 5 -> client.cli("CLIENT", "PAUSE", "1", "WRITE");
+            case 6 -> client.cli("CONFIG", "SET", "maxmemory-policy", random.nextBoolean() ? "allkeys-lfu" : "noeviction");
+            case 7 -> client.cli("CONFIG", "RESETSTAT");
             case 8 -> {
-                client.ask("MULTI");
-                client.ask("KEYS", "*");
-                client.ask("INCRBY", account(random.nextInt(BANKS), 0), "0");
-                assertThat(client.ask("EXEC")).contains("{bank0}0");
+                client.cli("MULTI");
+                client.cli("KEYS", "*");
+                client.cli("INCRBY", account(random.nextInt(BANKS), 0), "0");
+                assertThat(client.cli("EXEC")).contains("{bank0}0");
             }
-            default -> client.ask("SCAN", "0", "COUNT", "100");
+            default -> client.cli("SCAN", "0", "COUNT", "100");
         }
         return 1;
     }
@@ -112,10 +112,10 @@ class IsolationTest {
         long seed = Long.getLong("granary.seed", 1);
         String threads = "3";
         try (LiveServer node = clustered.equals("yes") ? LiveServer.Kind.GRANARY.startOwningAllSlots("--io-threads", threads)
-                : TestNode.start("--io-threads", threads); Wire setUp = Wire.to(node)) {
+                : TestNode.start("--io-threads", threads); Connection setUp = Connection.raw(node)) {
             for (int bank = 0; bank < BANKS; bank++) {
                 for (int i = 0; i < ACCOUNTS; i++) {
-                    setUp.ask("SET", account(bank, i), Integer.toString(BALANCE));
+                    setUp.cli("SET", account(bank, i), Integer.toString(BALANCE));
                 }
             }
             long end = System.nanoTime() + NANOS;
@@ -125,7 +125,7 @@ class IsolationTest {
                 int role = i;
                 tasks.add(() -> {
                     long done = 0;
-                    try (Wire client = Wire.to(node)) {
+                    try (Connection client = Connection.raw(node)) {
                         while (System.nanoTime() < end || done == 0) {
                             done += act(role, client, random);
                         }

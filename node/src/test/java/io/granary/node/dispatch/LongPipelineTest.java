@@ -3,9 +3,8 @@ package io.granary.node.dispatch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -32,7 +31,7 @@ class LongPipelineTest {
     @ValueSource(strings = {"no", "yes"})
     void otherClientsOfTheEventLoopAreServedMeanwhile(String appends) {
         try (TestNode node = TestNode.start("--io-threads", "1", "--appendonly", appends); Connection other = node.connect();
-                Wire busy = Wire.to(node)) {
+                Connection busy = Connection.raw(node)) {
             String write = "SETRANGE counter 0 1\r\n";
             busy.send(pipeline("SET turn busy", "MULTI") + slow(1, "0") + pipeline("EXEC")
                     + (slow(1, "0.005") + write).repeat(REQUESTS) + pipeline("GET turn"));
@@ -58,7 +57,7 @@ class LongPipelineTest {
     @ValueSource(strings = {"auto", "nio"})
     void receivedRequestsStillRunIfTheClientIsGone(String transport) {
         try (TestNode node = TestNode.start("--io-threads", "1", "--io-transport", transport); Connection other = node.connect();
-                Wire gone = Wire.to(node)) {
+                Connection gone = Connection.raw(node)) {
             gone.send(pipeline("SET begun 1") + slow(REQUESTS, "0.005") + pipeline("SET ended 1"));
             await().until(() -> other.ask("EXISTS", "begun").text().equals("1"));
             gone.reset();
@@ -71,7 +70,7 @@ class LongPipelineTest {
     @Test
     @Tag("soak")
     void aClientThatHasClosedItsSideGetsAllReplies() {
-        try (TestNode node = TestNode.start("--io-threads", "1"); Wire client = Wire.to(node)) {
+        try (TestNode node = TestNode.start("--io-threads", "1"); Connection client = Connection.raw(node)) {
             client.send(slow(13, "0.5") + pipeline("PING"));
             client.sendNoMore();
             assertThat(client.rest()).isEqualTo("+OK\r\n".repeat(13) + "+PONG\r\n");

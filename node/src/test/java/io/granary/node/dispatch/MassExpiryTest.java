@@ -2,11 +2,10 @@ package io.granary.node.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.LateClock;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.transcript.ReplicaStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,12 +54,13 @@ class MassExpiryTest {
         "ZADDEX, MEMBERS, 1, ZADD k 1 stays, ZINCRBY k 1 stays, \"2\""})
     @Tag("system")
     void otherClientsAreServedMeanwhile(String command, String group, String score, String stays, String asked, String answer) {
-        try (TestNode node = TestNode.startAt(clock, "--io-threads", "1"); Connection other = node.connect(); Wire client = Wire.to(node);
-                Wire meanwhile = Wire.to(node)) {
+        try (TestNode node = TestNode.startAt(clock, "--io-threads", "1"); Connection other = node.connect();
+                Connection client = Connection.raw(node);
+                Connection meanwhile = Connection.raw(node)) {
             other.ask("DEBUG", "SET-ACTIVE-EXPIRE", "0");
             fill(other, command, group, score);
-            client.ask(stays.split(" "));
-            meanwhile.ask("PING");
+            client.cli(stays.split(" "));
+            meanwhile.cli("PING");
             clock.advance(61_000);
 
             node.whileOccupied(() -> {

@@ -2,9 +2,9 @@ package io.granary.node.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.slots.Slot;
+import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ class TransactionDeadlockTest {
         List<CompletableFuture<Void>> clients = new ArrayList<>();
         for (List<String[]> requests : List.of(one, other)) {
             clients.add(CompletableFuture.runAsync(() -> {
-                try (Wire client = Wire.to(node)) {
+                try (Connection client = Connection.raw(node)) {
                     for (int i = 0; i < ROUNDS; i++) {
                         requests.forEach(client::request);
                         requests.forEach(request -> assertThat(client.frame().isError()).as(request[0]).isFalse());
@@ -54,10 +54,10 @@ class TransactionDeadlockTest {
     @Test
     void lookingIntoOtherSlots() {
         try (TestNode node = TestNode.start("--cluster-enabled", "yes", "--io-threads", "2");
-                Wire operator = Wire.to(node)) {
-            operator.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
-            operator.ask("CLUSTER", "BUMPEPOCH");
-            while (!operator.ask("CLUSTER", "INFO").contains("cluster_state:ok")) {
+                Connection operator = Connection.raw(node)) {
+            operator.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+            operator.cli("CLUSTER", "BUMPEPOCH");
+            while (!operator.cli("CLUSTER", "INFO").contains("cluster_state:ok")) {
                 Thread.onSpinWait();
             }
             String low = IntStream.range(0, 1_000).mapToObj(i -> "k" + i)

@@ -2,9 +2,9 @@ package io.granary.node.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,19 +43,19 @@ class TransferStressTest {
     @CsvSource({"1, false", "2, false", "3, true", "4, true"})
     void sumsRemain(long seed, boolean clustered) throws Exception {
         try (TestNode node = TestNode.startExpiring("--io-threads", "2", "--cluster-enabled", clustered ? "yes" : "no")) {
-            try (Wire operator = Wire.to(node)) {
+            try (Connection operator = Connection.raw(node)) {
                 if (clustered) {
-                    operator.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
-                    while (!operator.ask("CLUSTER", "INFO").contains("cluster_state:ok")) {
+                    operator.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+                    while (!operator.cli("CLUSTER", "INFO").contains("cluster_state:ok")) {
                         Thread.onSpinWait();
                     }
                 }
                 fill(operator, clustered ? 1 : 2);
             }
             runClients(node, seed, clustered);
-            try (Wire operator = Wire.to(node)) {
+            try (Connection operator = Connection.raw(node)) {
                 for (int database = 0; database < (clustered ? 1 : 2); database++) {
-                    operator.ask("SELECT", Integer.toString(database));
+                    operator.cli("SELECT", Integer.toString(database));
                     for (int group = 0; group < GROUPS; group++) {
                         assertSum(operator, group, "seed " + seed);
                     }
@@ -66,12 +66,12 @@ class TransferStressTest {
         }
     }
 
-    private static void fill(Wire operator, int databases) {
+    private static void fill(Connection operator, int databases) {
         for (int database = 0; database < databases; database++) {
-            operator.ask("SELECT", Integer.toString(database));
+            operator.cli("SELECT", Integer.toString(database));
             for (int group = 0; group < GROUPS; group++) {
                 for (int account = 0; account < ACCOUNTS; account++) {
-                    operator.ask("SET", key(group, account), Integer.toString(START));
+                    operator.cli("SET", key(group, account), Integer.toString(START));
                 }
             }
         }
@@ -98,7 +98,7 @@ class TransferStressTest {
         return "{group" + group + "}:" + account;
     }
 
-    private static void assertSum(Wire wire, int group, String when) {
+    private static void assertSum(Connection wire, int group, String when) {
         String[] request = new String[ACCOUNTS + 1];
         request[0] = "MGET";
         for (int account = 0; account < ACCOUNTS; account++) {
@@ -120,7 +120,7 @@ class TransferStressTest {
         private final int number;
         private final Random random;
         private final boolean clustered;
-        private Wire wire;
+        private Connection wire;
 
         Client(TestNode node, int number, Random random, boolean clustered) {
             this.node = node;
@@ -145,7 +145,7 @@ class TransferStressTest {
         private void connect() {
             while (true) {
                 try {
-                    wire = Wire.to(node);
+                    wire = Connection.raw(node);
                     clientIds.set(number, Long.parseLong(wire.request("CLIENT", "ID").frame().text()));
                     return;
                 } catch (UncheckedIOException _) {
@@ -230,20 +230,20 @@ class TransferStressTest {
         private void disturb() {
             switch (random.nextInt(clustered ? 5 : 8)) {
                 case 0, 1 -> {
-                    wire.ask("CLIENT", "PAUSE", "50", "WRITE");
-                    wire.ask("CLIENT", "UNPAUSE");
+                    wire.cli("CLIENT", "PAUSE", "50", "WRITE");
+                    wire.cli("CLIENT", "UNPAUSE");
                 }
-                case 2 -> wire.ask("CLIENT", "KILL", "ID", Long.toString(clientIds.get(random.nextInt(CLIENTS))));
-                case 3 -> wire.ask("CLIENT", "LIST");
-                case 4 -> wire.ask("INFO", "everything");
+                case 2 -> wire.cli("CLIENT", "KILL", "ID", Long.toString(clientIds.get(random.nextInt(CLIENTS))));
+                case 3 -> wire.cli("CLIENT", "LIST");
+                case 4 -> wire.cli("INFO", "everything");
                 case 5 -> {
                     wire.request("SELECT", "2").request("SET", "k", "v").request("FLUSHDB").request("SELECT", "0");
                     for (int i = 0; i < 4; i++) {
                         wire.frame();
                     }
                 }
-                case 6 -> wire.ask("SELECT", Integer.toString(random.nextInt(2)));
-                default -> assertThat(wire.ask("SWAPDB", "0", "1")).isEqualTo("OK");
+                case 6 -> wire.cli("SELECT", Integer.toString(random.nextInt(2)));
+                default -> assertThat(wire.cli("SWAPDB", "0", "1")).isEqualTo("OK");
             }
         }
     }

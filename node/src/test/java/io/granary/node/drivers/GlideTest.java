@@ -1,9 +1,9 @@
 package io.granary.node.drivers;
 
+import static io.granary.node.kit.OneRequest.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.slots.tier.Programs;
@@ -22,14 +22,8 @@ class GlideTest {
     private static final int READS = 50;
     private static final Pattern GETS = Pattern.compile("cmdstat_get:calls=(\\d+)");
 
-    private static String ask(EmbeddedNode node, String... request) {
-        try (Wire connection = Wire.to(node.port())) {
-            return connection.request(request).reply();
-        }
-    }
-
     private static int gets(EmbeddedNode node) {
-        Matcher found = GETS.matcher(ask(node, "INFO", "commandstats"));
+        Matcher found = GETS.matcher(cli(node, "INFO", "commandstats"));
         return found.find() ? Integer.parseInt(found.group(1)) : 0;
     }
 
@@ -47,12 +41,12 @@ class GlideTest {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 2)) {
             String[] zones = {"eu-1a", "eu-1b", "eu-1c"};
             for (int i = 0; i < zones.length; i++) {
-                assertThat(ask(cluster.node(i), "CONFIG", "SET", "availability-zone", zones[i])).isEqualTo("OK");
+                assertThat(cli(cluster.node(i), "CONFIG", "SET", "availability-zone", zones[i])).isEqualTo("OK");
             }
-            assertThat(ask(cluster.node(0), "SET", "key", "value")).isEqualTo("OK");
+            assertThat(cli(cluster.node(0), "SET", "key", "value")).isEqualTo("OK");
             for (EmbeddedNode node : cluster.nodes()) {
                 // a client gets only replicas that have data, and their zones with them
-                await().untilAsserted(() -> assertThat(ask(node, "CLUSTER", "SLOTS")).contains(zones));
+                await().untilAsserted(() -> assertThat(cli(node, "CLUSTER", "SLOTS")).contains(zones));
             }
             for (int nearest = 1; nearest < zones.length; nearest++) {
                 assertThat(read(module, cluster.node(0), zones[nearest])).isEqualTo("value");

@@ -2,10 +2,10 @@ package io.granary.node.drivers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -61,7 +61,7 @@ class HandshakeTest {
     void everyRequestGetsItsReply(String client, String requests) {
         for (LiveServer server : List.of(standalone, clustered)) {
             List<Boolean> refused = new ArrayList<>();
-            try (Wire connection = Wire.to(server)) {
+            try (Connection connection = Connection.raw(server)) {
                 for (String request : requests.split(";")) {
                     boolean unknown = request.strip().startsWith("!");
                     String[] words = request.strip().replaceFirst("^!", "").split(" ");

@@ -3,11 +3,11 @@ package io.granary.node.drivers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.JedisClients;
 import io.granary.slots.Slot;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -18,7 +18,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import redis.clients.jedis.ClusterPipeline;
-import redis.clients.jedis.Connection;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.RedisClusterClient;
@@ -128,7 +127,7 @@ class JedisClusterTest {
     @Test
     void transactionsWorkWithinASlot() {
         int slot = Slot.of("{tx}".getBytes());
-        try (Connection connection = client.getConnectionFromSlot(slot);
+        try (var connection = client.getConnectionFromSlot(slot);
                 Transaction transaction = new Transaction(connection, false)) {
             transaction.watch("{tx}a");
             transaction.multi();
@@ -170,16 +169,16 @@ class JedisClusterTest {
      * slot back.
      */
     private void give(int slot, EmbeddedNode from, EmbeddedNode owner) {
-        try (Wire direct = Wire.to(owner.port())) {
-            assertThat(direct.ask("CLUSTER", "SETSLOT", Integer.toString(slot), "IMPORTING", from.id().toString()))
+        try (Connection direct = Connection.raw(owner.port())) {
+            assertThat(direct.cli("CLUSTER", "SETSLOT", Integer.toString(slot), "IMPORTING", from.id().toString()))
                     .isEqualTo("OK");
         }
         List<EmbeddedNode> nodes = new ArrayList<>(cluster.nodes());
         nodes.remove(owner);
         nodes.addFirst(owner);
         for (EmbeddedNode node : nodes) {
-            try (Wire direct = Wire.to(node.port())) {
-                assertThat(direct.ask("CLUSTER", "SETSLOT", Integer.toString(slot), "NODE", owner.id().toString()))
+            try (Connection direct = Connection.raw(node.port())) {
+                assertThat(direct.cli("CLUSTER", "SETSLOT", Integer.toString(slot), "NODE", owner.id().toString()))
                         .isEqualTo("OK");
             }
         }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.JedisClients;
 import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -130,9 +130,9 @@ class JedisTest {
 
     @Test
     void theClientIntroducesItself() {
-        try (RedisClient client = client(RedisProtocol.RESP3); Wire other = Wire.to(node)) {
+        try (RedisClient client = client(RedisProtocol.RESP3); Connection other = Connection.raw(node)) {
             client.set("a", "1");
-            assertThat(other.ask("CLIENT", "LIST")).contains("name=jedis-test")
+            assertThat(other.cli("CLIENT", "LIST")).contains("name=jedis-test")
                     .containsPattern("lib-name=jedis\\S* lib-ver=8")
                     .contains(" resp=3 ");
         }

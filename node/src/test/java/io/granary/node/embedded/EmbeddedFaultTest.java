@@ -3,7 +3,7 @@ package io.granary.node.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
+import io.granary.slots.kit.Connection;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +18,8 @@ class EmbeddedFaultTest {
         PrintStream original = System.err;
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         System.setErr(new PrintStream(printed, true, StandardCharsets.UTF_8));
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--enable-debug-command", "yes"); Wire client = Wire.to(cluster.node(0).port())) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--enable-debug-command", "yes");
+                Connection client = Connection.raw(cluster.node(0).port())) {
             String name = "Granary node " + cluster.node(0).port();
             assertThat(printed.toString(StandardCharsets.UTF_8)).doesNotContain(name);
 

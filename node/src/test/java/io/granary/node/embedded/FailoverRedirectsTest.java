@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

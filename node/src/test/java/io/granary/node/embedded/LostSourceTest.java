@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.SlotTags;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

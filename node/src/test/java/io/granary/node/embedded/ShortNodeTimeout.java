@@ -1,6 +1,6 @@
 package io.granary.node.embedded;
 
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;

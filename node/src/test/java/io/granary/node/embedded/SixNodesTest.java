@@ -1,10 +1,11 @@
 package io.granary.node.embedded;
 
+import static io.granary.node.kit.OneRequest.ask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.JedisClients;
+import io.granary.slots.kit.Connection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -114,15 +115,9 @@ final class SixNodesTest {
 
     /** Returns when the replica has the increment, and so all earlier writes. */
     private void incrementOnBoth() {
-        try (Wire client = Wire.to(primary.port())) {
-            assertThat(client.ask("INCR", COUNTER)).startsWith("(integer)");
-            assertThat(client.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
-        }
-    }
-
-    private static String ask(EmbeddedNode node, String... request) {
-        try (Wire client = Wire.to(node.port())) {
-            return client.request(request).frame().text();
+        try (Connection client = Connection.raw(primary.port())) {
+            assertThat(client.cli("INCR", COUNTER)).startsWith("(integer)");
+            assertThat(client.cli("WAIT", "1", "0")).isEqualTo("(integer) 1");
         }
     }
 }

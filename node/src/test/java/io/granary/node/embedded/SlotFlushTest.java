@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;

@@ -10,7 +10,7 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.process.StartFailure;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,13 +6,13 @@ import static io.granary.node.problem.Effect.NO_SERVICE;
 import static io.granary.node.problem.Effect.NO_WRITES;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.Problems;
 import io.granary.node.problem.Reported;
 import io.granary.node.simulation.Simulated;
+import io.granary.slots.kit.Connection;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
@@ -149,15 +149,15 @@ class ClusterProblemsTest {
 
     @Simulated
     void aPasswordThatTheNodesDoNotUseIsNoticedWhileTheirLinksAreOpen() {
-        try (Wire toPrimary = Wire.to(primary.port()); Wire toReplica = Wire.to(replica.port())) {
-            assertThat(toReplica.ask("PING")).isEqualTo("PONG");
-            assertThat(toPrimary.ask("CONFIG", "SET", "requirepass", "new")).isEqualTo("OK");
-            assertThat(toReplica.ask("CONFIG", "SET", "requirepass", "new")).isEqualTo("OK");
+        try (Connection toPrimary = Connection.raw(primary.port()); Connection toReplica = Connection.raw(replica.port())) {
+            assertThat(toReplica.cli("PING")).isEqualTo("PONG");
+            assertThat(toPrimary.cli("CONFIG", "SET", "requirepass", "new")).isEqualTo("OK");
+            assertThat(toReplica.cli("CONFIG", "SET", "requirepass", "new")).isEqualTo("OK");
             Reported login = Reported.await(() -> Reported.by(toReplica), ProblemCode.NODE_LOGIN, AT_RISK);
             assertThat(login.cause()).startsWith("cannot log in to " + address(primary) + " (NOAUTH");
-            assertThat(toReplica.ask("INFO", "replication")).contains("master_link_status:up");
+            assertThat(toReplica.cli("INFO", "replication")).contains("master_link_status:up");
 
-            assertThat(toReplica.ask("CONFIG", "SET", "masterauth", "new")).isEqualTo("OK");
+            assertThat(toReplica.cli("CONFIG", "SET", "masterauth", "new")).isEqualTo("OK");
             cluster.await("the login works", () -> Reported.by(toReplica).stream().noneMatch(each -> each.code().equals("node-login")));
         }
     }
@@ -165,10 +165,10 @@ class ClusterProblemsTest {
     /** Nothing has changed on the replica, so it has no other reason to try its login. */
     @Simulated
     void aReplicaWhoseLinkIsRefusedNamesTheLoginAtOnce() {
-        try (Wire toPrimary = Wire.to(primary.port())) {
-            assertThat(toPrimary.ask("CONFIG", "SET", "requirepass", "new")).isEqualTo("OK");
+        try (Connection toPrimary = Connection.raw(primary.port())) {
+            assertThat(toPrimary.cli("CONFIG", "SET", "requirepass", "new")).isEqualTo("OK");
             long cutMs = System.currentTimeMillis();
-            assertThat(toPrimary.ask("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("(integer) 1");
+            assertThat(toPrimary.cli("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("(integer) 1");
             assertThat(awaitProblem(replica, ProblemCode.NODE_LOGIN, AT_RISK).sinceMs()).isLessThan(cutMs + 5 * Problems.PERIOD_MS);
         }
     }

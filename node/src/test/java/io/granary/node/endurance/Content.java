@@ -1,7 +1,7 @@
 package io.granary.node.endurance;
 
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Comparator;

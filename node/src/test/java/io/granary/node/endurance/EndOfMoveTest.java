@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.Surroundings;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.slots.kit.Connection;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
@@ -78,8 +78,8 @@ class EndOfMoveTest {
     }
 
     private void awaitState(String state) {
-        try (Wire operator = Wire.to(source.port())) {
-            await().untilAsserted(() -> assertThat(operator.ask("CLUSTER", "GETSLOTMIGRATIONS")).contains('"' + state + '"'));
+        try (Connection operator = Connection.raw(source.port())) {
+            await().untilAsserted(() -> assertThat(operator.cli("CLUSTER", "GETSLOTMIGRATIONS")).contains('"' + state + '"'));
         }
     }
 

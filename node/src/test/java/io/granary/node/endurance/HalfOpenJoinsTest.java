@@ -2,10 +2,10 @@ package io.granary.node.endurance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.slots.kit.Connection;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,8 +27,8 @@ class HalfOpenJoinsTest {
     void start() {
         cluster = new TrialCluster(new Conditions(Course.WITH_FILES, 3, 0, Conditions.DEFAULT_TIMEOUT_MS, List.of(), 0, null), List.of());
         port = NodePorts.next();
-        try (Wire operator = Wire.to(cluster.ports().getLast())) {
-            assertThat(operator.ask("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
+        try (Connection operator = Connection.raw(cluster.ports().getLast())) {
+            assertThat(operator.cli("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
         }
     }
 
@@ -39,22 +39,22 @@ class HalfOpenJoinsTest {
 
     @Simulated
     void aClientThatWaitsForAReplyLosesItsConnectionAndItsRequestsDoNotRunAgain() {
-        try (Wire client = Wire.to(port)) {
+        try (Connection client = Connection.raw(port)) {
             client.request("INCR", "runs").request("BLPOP", "jobs", "0");
             assertThat(client.reply()).isEqualTo("(integer) 1");
             restartOwner();
             assertThat(client.rest()).isEmpty();
         }
-        try (Wire client = Wire.to(port)) {
-            assertThat(client.ask("GET", "runs")).isEqualTo("\"1\"");
+        try (Connection client = Connection.raw(port)) {
+            assertThat(client.cli("GET", "runs")).isEqualTo("\"1\"");
         }
     }
 
     @Simulated
     void aLaterClientThatBeginsWithAWriteIsServed() {
         restartOwner();
-        try (Wire client = Wire.to(port)) {
-            assertThat(client.ask("INCR", "runs")).isEqualTo("(integer) 1");
+        try (Connection client = Connection.raw(port)) {
+            assertThat(client.cli("INCR", "runs")).isEqualTo("(integer) 1");
         }
     }
 

@@ -3,13 +3,13 @@ package io.granary.node.endurance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.persistence.disk.Disk;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -37,7 +37,7 @@ class QuorumOnDiskTest {
     private EmbeddedCluster cluster;
     private EmbeddedNode primary;
     private EmbeddedNode replica;
-    private Wire client;
+    private Connection client;
 
     @BeforeEach
     void start() {
@@ -45,10 +45,10 @@ class QuorumOnDiskTest {
                 "--cluster-node-timeout", "3000", "--logfile", "log"), this::disk);
         primary = node(3300, 0);
         replica = node(3300, 1);
-        client = Wire.to(primary.port());
+        client = Connection.raw(primary.port());
         awaitCounted(primary, 1);
         awaitCounted(node(16000, 0), 1);
-        assertThat(client.ask("SET", "{b}", "0")).isEqualTo("OK");
+        assertThat(client.cli("SET", "{b}", "0")).isEqualTo("OK");
     }
 
     @AfterEach
@@ -60,7 +60,7 @@ class QuorumOnDiskTest {
     @Simulated
     void aReplicaThatTakesOverAfterALossOfPowerHasTheLastWrite() throws IOException {
         disks.get(replica.port()).syncMs(SYNC_MS);
-        assertThat(client.ask("SET", "{b}", "last")).isEqualTo("OK");
+        assertThat(client.cli("SET", "{b}", "last")).isEqualTo("OK");
         for (EmbeddedNode node : List.of(replica, primary)) {
             machines.kill(node, disks.get(node.port()), true);
             disks.get(node.port()).losePower(ThreadLocalRandom.current());
@@ -100,11 +100,11 @@ class QuorumOnDiskTest {
     @Simulated
     void aReplicaWithAFullDiskConfirmsNoWrite() {
         disks.get(replica.port()).full(true);
-        assertThat(client.ask("SET", "{b}", "1")).startsWith("(error) UNCONFIRMED");
-        assertThat(client.ask("SET", "{b}", "2")).startsWith("(error) NOREPLICAS");
+        assertThat(client.cli("SET", "{b}", "1")).startsWith("(error) UNCONFIRMED");
+        assertThat(client.cli("SET", "{b}", "2")).startsWith("(error) NOREPLICAS");
 
         disks.get(replica.port()).full(false);
-        await().until(() -> client.ask("SET", "{b}", "3").equals("OK"));
+        await().until(() -> client.cli("SET", "{b}", "3").equals("OK"));
     }
 
     @Simulated
@@ -114,8 +114,8 @@ class QuorumOnDiskTest {
         assertThat(TrialCluster.ask(added.port(), "CLUSTER", "REPLICATE", primary.id().hex())).isEqualTo("OK");
         await().until(() -> TrialCluster.ask(added.port(), "CLUSTER", "COUNTKEYSINSLOT", "3300").equals("1"));
         Pause.ms(SYNC_MS);
-        assertThat(client.ask("INFO", "replication")).contains("connected_slaves:2", "write_quorum_replicas:1");
-        assertThat(client.ask("SET", "{b}", "1")).isEqualTo("OK");
+        assertThat(client.cli("INFO", "replication")).contains("connected_slaves:2", "write_quorum_replicas:1");
+        assertThat(client.cli("SET", "{b}", "1")).isEqualTo("OK");
         awaitCounted(primary, 2);
     }
 
@@ -153,7 +153,7 @@ class QuorumOnDiskTest {
         EmbeddedNode target = node(16000, 0);
         TrialDisk ofReplica = disks.get(node(16000, 1).port());
         ofReplica.full(true);
-        assertThat(client.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.id().hex())).isEqualTo("OK");
+        assertThat(client.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.id().hex())).isEqualTo("OK");
         Pause.ms(500);
         assertThat(primary.view().isMine(3300)).isTrue();
 
@@ -199,7 +199,7 @@ class QuorumOnDiskTest {
 
     private long msOfWrite() {
         long begun = System.nanoTime();
-        assertThat(client.ask("SET", "{b}", "1")).isEqualTo("OK");
+        assertThat(client.cli("SET", "{b}", "1")).isEqualTo("OK");
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
     }
 

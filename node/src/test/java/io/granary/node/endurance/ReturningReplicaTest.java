@@ -3,12 +3,12 @@ package io.granary.node.endurance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.slots.kit.Connection;
 
 /** A replica that loses its power closes no connection. So its primary may still have the old link when the replica returns. */
 class ReturningReplicaTest {
@@ -20,7 +20,7 @@ class ReturningReplicaTest {
     void theWriteQuorumCountsOnlyTheLatestLinkOfAReplica() {
         SimulatedMachines machines = new SimulatedMachines();
         ClusterPlan plan = ClusterPlan.of(1, 1, "--cluster-write-quorum", "majority", "--logfile", "log");
-        try (EmbeddedCluster cluster = machines.start(plan, _ -> new TrialDisk()); Wire client = Wire.to(cluster.node(0).port())) {
+        try (EmbeddedCluster cluster = machines.start(plan, _ -> new TrialDisk()); Connection client = Connection.raw(cluster.node(0).port())) {
             EmbeddedNode replica = cluster.node(1);
             machines.kill(replica, new TrialDisk(), false);
             int restart = Simulation.lines().size();
@@ -34,8 +34,8 @@ class ReturningReplicaTest {
             machines.start(replica);
 
             await().untilAsserted(
-                    () -> assertThat(client.ask("INFO", "replication")).contains("connected_slaves:1", "write_quorum_replicas:1"));
-            assertThat(client.ask("SET", "key", "value")).isEqualTo("OK");
+                    () -> assertThat(client.cli("INFO", "replication")).contains("connected_slaves:1", "write_quorum_replicas:1"));
+            assertThat(client.cli("SET", "key", "value")).isEqualTo("OK");
         }
     }
 

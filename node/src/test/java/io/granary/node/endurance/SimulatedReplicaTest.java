@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.process.StartFailure;
 import io.granary.node.simulation.Simulated;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

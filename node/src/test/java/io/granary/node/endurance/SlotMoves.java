@@ -7,7 +7,7 @@ import io.granary.gossip.HandOvers;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

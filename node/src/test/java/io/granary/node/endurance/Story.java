@@ -5,7 +5,7 @@ import io.granary.node.endurance.feature.Pause;
 import io.granary.node.process.StartFailure;
 import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -3,7 +3,7 @@ package io.granary.node.endurance;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.simulation.Simulation.Line;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;

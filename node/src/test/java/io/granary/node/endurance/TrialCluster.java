@@ -8,7 +8,7 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Folders;
 import io.granary.node.simulation.Simulation;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

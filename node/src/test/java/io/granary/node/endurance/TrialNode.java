@@ -7,7 +7,7 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -3,13 +3,13 @@ package io.granary.node.endurance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -27,31 +27,31 @@ class VanishedClientTest {
             "XREADGROUP GROUP workers one BLOCK 0 NOACK STREAMS stream >");
 
     private final SimulatedMachines machines = new SimulatedMachines();
-    private final List<Wire> workers = new ArrayList<>();
+    private final List<Connection> workers = new ArrayList<>();
     private EmbeddedCluster cluster;
     private EmbeddedNode entrance;
     /** A client at the owner. */
-    private Wire producer;
+    private Connection producer;
 
     @BeforeEach
     void start() {
         cluster = machines.start(
                 ClusterPlan.of(3, 1, "--cluster-node-timeout", Integer.toString(NODE_TIMEOUT_MS), "--logfile", "log"), _ -> new TrialDisk());
         entrance = cluster.nodes().getLast();
-        producer = Wire.to(openPort(cluster.node(0)));
-        assertThat(producer.ask("XGROUP", "CREATE", "stream", "workers", "$", "MKSTREAM")).isEqualTo("OK");
+        producer = Connection.raw(openPort(cluster.node(0)));
+        assertThat(producer.cli("XGROUP", "CREATE", "stream", "workers", "$", "MKSTREAM")).isEqualTo("OK");
         int port = openPort(entrance);
         // the first workers come before the node has prepared connections, and the others use these
         for (String wait : WAITS) {
-            workers.add(Wire.to(port).request(wait.split(" ")));
+            workers.add(Connection.raw(port).request(wait.split(" ")));
             Pause.ms(workers.size() < 2 ? 0 : 200);
         }
-        await().untilAsserted(() -> assertThat(producer.ask("INFO", "clients")).contains("blocked_clients:" + WAITS.size()));
+        await().untilAsserted(() -> assertThat(producer.cli("INFO", "clients")).contains("blocked_clients:" + WAITS.size()));
     }
 
     @AfterEach
     void stop() {
-        workers.forEach(Wire::close);
+        workers.forEach(Connection::close);
         producer.close();
         cluster.close();
     }
@@ -79,8 +79,8 @@ class VanishedClientTest {
         Pause.ms(2 * NODE_TIMEOUT_MS);
         machines.start(other);
         Pause.ms(2000);
-        assertThat(producer.ask("RPUSH", "list", "job")).isEqualTo("(integer) 1");
-        assertThat(producer.ask("INFO", "clients")).contains("blocked_clients:" + (WAITS.size() - 1));
+        assertThat(producer.cli("RPUSH", "list", "job")).isEqualTo("(integer) 1");
+        assertThat(producer.cli("INFO", "clients")).contains("blocked_clients:" + (WAITS.size() - 1));
     }
 
     private static int openPort(EmbeddedNode node) {
@@ -90,11 +90,11 @@ class VanishedClientTest {
     }
 
     private void assertThatJobsStay() {
-        producer.ask("RPUSH", "list", "job");
-        producer.ask("ZADD", "set", "1", "job");
-        producer.ask("XADD", "stream", "*", "name", "job");
+        producer.cli("RPUSH", "list", "job");
+        producer.cli("ZADD", "set", "1", "job");
+        producer.cli("XADD", "stream", "*", "name", "job");
         assertThat(List.of(
-                producer.ask("LPOP", "list"), producer.ask("ZPOPMIN", "set"),
-                producer.ask("XREADGROUP", "GROUP", "workers", "two", "STREAMS", "stream", ">"))).allMatch(reply -> reply.contains("job"));
+                producer.cli("LPOP", "list"), producer.cli("ZPOPMIN", "set"),
+                producer.cli("XREADGROUP", "GROUP", "workers", "two", "STREAMS", "stream", ">"))).allMatch(reply -> reply.contains("job"));
     }
 }

@@ -2,8 +2,8 @@ package io.granary.node.keymigration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -18,8 +18,8 @@ class StoppedTransferTest {
     @Test
     void aNodeHasStoppedOnlyWhenNoTransferIsUnderWay() throws IOException {
         TestNode node = TestNode.start("--save", "");
-        try (ServerSocket mute = new ServerSocket(0, 5, InetAddress.getLoopbackAddress()); Wire client = Wire.to(node)) {
-            client.ask("SET", "k", "v");
+        try (ServerSocket mute = new ServerSocket(0, 5, InetAddress.getLoopbackAddress()); Connection client = Connection.raw(node)) {
+            client.cli("SET", "k", "v");
             client.request("MIGRATE", "127.0.0.1", Integer.toString(mute.getLocalPort()), "k", "0", "600000");
             try (Socket target = mute.accept()) {
                 target.setSoTimeout(END_MS_MAX);

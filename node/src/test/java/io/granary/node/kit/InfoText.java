@@ -1,6 +1,6 @@
 package io.granary.node.kit;
 
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.granary.node.kit;
 
+import io.granary.slots.kit.Connection;
 import java.util.Set;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
@@ -7,7 +8,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.RedisClusterClient;
 
-/** Clients of Jedis for a port of this machine. They wait for a reply as long as a {@link Wire}; the default is only two seconds. */
+/** Clients of Jedis for a port of this machine. They wait for a reply as long as a {@link Connection}; the default is only two seconds. */
 public final class JedisClients {
 
     private static final int TIMEOUT_MS = 30_000;

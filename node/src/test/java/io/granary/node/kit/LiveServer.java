@@ -2,17 +2,16 @@ package io.granary.node.kit;
 
 import static org.awaitility.Awaitility.await;
 
-import io.granary.slots.transcript.Connection;
-import io.granary.slots.transcript.NewerServer;
-import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.Listening;
+import io.granary.slots.kit.NewerServer;
+import io.granary.slots.kit.RedisServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.stream.Stream;
 
 /** A server that listens on a port of this machine. */
-public interface LiveServer extends AutoCloseable {
-
-    int port();
+public interface LiveServer extends Listening, AutoCloseable {
 
     @Override
     void close();

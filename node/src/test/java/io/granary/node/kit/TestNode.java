@@ -11,7 +11,7 @@ import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.FileDisk;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -14,10 +14,10 @@ import static io.granary.node.limits.Requests.words;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.node.limits.LimitsPage.Row;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
 import java.util.Set;
 import java.util.function.LongFunction;
@@ -62,12 +62,13 @@ final class FixedLimitsTest {
     }
 
     private static String attempt(String limit, long size) {
-        try (TestNode node = TestNode.start("--cluster-enabled", limit.equals(DICTIONARY) ? "yes" : "no"); Wire client = Wire.to(node)) {
+        try (TestNode node = TestNode.start("--cluster-enabled", limit.equals(DICTIONARY) ? "yes" : "no");
+                Connection client = Connection.raw(node)) {
             return new Attempt(node, client).refusal(limit, size);
         }
     }
 
-    private record Attempt(TestNode node, Wire client) {
+    private record Attempt(TestNode node, Connection client) {
 
         String refusal(String limit, long size) {
             return switch (limit) {
@@ -136,7 +137,7 @@ final class FixedLimitsTest {
             if (count <= 1) {
                 return "";
             }
-            try (Wire further = Wire.to(node)) {
+            try (Connection further = Connection.raw(node)) {
                 return error(further, "PING") + connect(count - 1);
             }
         }
@@ -152,7 +153,7 @@ final class FixedLimitsTest {
         }
 
         private String publish(long bytes) {
-            try (Wire subscriber = Wire.to(node)) {
+            try (Connection subscriber = Connection.raw(node)) {
                 reply(subscriber, "SUBSCRIBE", "c");
                 reply(client, "PUBLISH", "c", text(bytes));
                 return unlessClosed(subscriber::frame);
@@ -170,7 +171,7 @@ final class FixedLimitsTest {
 
         private String event(String classes, String channel, String... request) {
             reply(client, "CONFIG", "SET", "notify-keyspace-events", classes);
-            try (Wire subscriber = Wire.to(node)) {
+            try (Connection subscriber = Connection.raw(node)) {
                 reply(subscriber, "SUBSCRIBE", channel);
                 reply(client, request);
                 reply(client, "PUBLISH", channel, "end");

@@ -2,9 +2,8 @@ package io.granary.node.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -16,7 +15,7 @@ final class OwnLimitsTest {
 
     private final TestNode server = TestNode.start();
     private final Connection operator = server.connect();
-    private final Wire client = Wire.to(server);
+    private final Connection client = Connection.raw(server);
 
     @AfterEach
     void stop() {
@@ -29,10 +28,10 @@ final class OwnLimitsTest {
     @Test
     void aVeryLongKeyHasNoEvents() {
         operator.configure("notify-keyspace-events", "E$");
-        try (Wire subscriber = Wire.to(server)) {
-            subscriber.ask("SUBSCRIBE", "__keyevent@0__:set");
-            client.ask("SET", "k".repeat(17 * MEGABYTE), "v");
-            client.ask("SET", "k", "v");
+        try (Connection subscriber = Connection.raw(server)) {
+            subscriber.cli("SUBSCRIBE", "__keyevent@0__:set");
+            client.cli("SET", "k".repeat(17 * MEGABYTE), "v");
+            client.cli("SET", "k", "v");
             assertThat(subscriber.reply()).endsWith("\"k\"");
         }
     }
@@ -40,9 +39,9 @@ final class OwnLimitsTest {
     @Test
     void noStringIsLongerThanARecordHolds() {
         operator.configure("proto-max-bulk-len", "4gb");
-        assertThat(client.ask("SETRANGE", "k", "2200000000", "x"))
+        assertThat(client.cli("SETRANGE", "k", "2200000000", "x"))
                 .isEqualTo("(error) ERR string exceeds maximum allowed size (proto-max-bulk-len)");
-        assertThat(client.ask("EXISTS", "k")).isEqualTo("(integer) 0");
+        assertThat(client.cli("EXISTS", "k")).isEqualTo("(integer) 0");
     }
 
     @Test
@@ -51,8 +50,8 @@ final class OwnLimitsTest {
         Arrays.fill(request, "x".repeat(MEGABYTE));
         request[0] = "CONFIG";
         request[1] = "GET";
-        assertThat(client.ask(request)).isEqualTo("(error) ERR the arguments are longer than this command takes");
+        assertThat(client.cli(request)).isEqualTo("(error) ERR the arguments are longer than this command takes");
         request[1] = "SET";
-        assertThat(client.ask(request)).isEqualTo("(error) ERR the arguments are longer than this command takes");
+        assertThat(client.cli(request)).isEqualTo("(error) ERR the arguments are longer than this command takes");
     }
 }

@@ -3,8 +3,8 @@ package io.granary.node.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -46,19 +46,19 @@ final class Requests {
     }
 
     /** Sends a request. Returns its error, or an empty text. */
-    static String error(Wire client, String... request) {
+    static String error(Connection client, String... request) {
         return client.request(request).frame() instanceof Frame.ErrorFrame error ? error.message() : "";
     }
 
     /** Sends a request that must work. */
-    static Frame reply(Wire client, String... request) {
+    static Frame reply(Connection client, String... request) {
         Frame reply = client.request(request).frame();
         assertThat(reply).isNotInstanceOf(Frame.ErrorFrame.class);
         return reply;
     }
 
     /** Sends many requests in pipelines. Returns the first error, or an empty text. */
-    static String firstError(Wire client, long count, IntFunction<String[]> request) {
+    static String firstError(Connection client, long count, IntFunction<String[]> request) {
         List<String> errors = new ArrayList<>();
         for (int from = 0; from < count && errors.isEmpty(); from += 1000) {
             int to = (int) Math.min(count, from + 1000L);
@@ -73,9 +73,9 @@ final class Requests {
     }
 
     /** Makes a cluster of the client's node alone. */
-    static void takeAllSlots(Wire client) {
+    static void takeAllSlots(Connection client) {
         reply(client, words("CLUSTER ADDSLOTSRANGE 0 16383"));
-        await().until(() -> client.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+        await().until(() -> client.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
     }
 
     static String unless(boolean worked) {

@@ -3,8 +3,8 @@ package io.granary.node.limits;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.Main;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.NodePorts;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,8 +40,8 @@ final class SmallHeapNode implements AutoCloseable {
         await().until(() -> Files.readString(log).contains("Ready to accept connections"));
     }
 
-    Wire connect() {
-        return Wire.to(port);
+    Connection connect() {
+        return Connection.raw(port);
     }
 
     @Override

@@ -14,9 +14,9 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.limits.LimitsPage.Row;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,7 +45,6 @@ final class SmallHeapTest {
     private static final String REPLY_OF_NODE = "reply of one node to a search in a cluster";
     private static final String EVERYTHING = "everything together, also the keys of blocked clients and the prefixes of tracking";
 
-
     private SmallHeapNode node;
     private SmallHeapNode cluster;
     private long heapBytes;
@@ -56,10 +55,10 @@ final class SmallHeapTest {
         cluster = new SmallHeapNode(ofCluster, "--cluster-enabled", "yes");
         node.awaitStart();
         cluster.awaitStart();
-        try (Wire client = cluster.connect()) {
+        try (Connection client = cluster.connect()) {
             takeAllSlots(client);
         }
-        try (Wire client = node.connect()) {
+        try (Connection client = node.connect()) {
             heapBytes = Long.parseLong(reply(client, "INFO", "jvm").text().replaceAll("(?s).*jvm_heap_max:(\\d+).*", "$1"));
             assertThat(firstError(client, 4000, _ -> words("RPUSH jobs", text(10 * KB)))).isEmpty();
             reply(client, "SETRANGE", "string", Integer.toString(70 * MB), "x");
@@ -76,7 +75,7 @@ final class SmallHeapTest {
     Stream<DynamicTest> eachLimitIsAsTheManualSays() {
         return LimitsPage.rows().stream().filter(Row::ofHeap).map(row -> DynamicTest.dynamicTest(row.limit(),
                 () -> row.check(heapBytes, slack(row), size -> {
-                    try (Wire client = (row.limit().equals(REPLY_OF_NODE) ? cluster : node).connect()) {
+                    try (Connection client = (row.limit().equals(REPLY_OF_NODE) ? cluster : node).connect()) {
                         return refusal(client, row.limit(), size);
                     }
                 })));
@@ -96,7 +95,7 @@ final class SmallHeapTest {
         };
     }
 
-    private static String refusal(Wire client, String limit, long size) {
+    private static String refusal(Connection client, String limit, long size) {
         return switch (limit) {
             case "subscriptions" -> andReset(client, error(client, words("SUBSCRIBE", names(size, 256))));
             case "watched keys" -> andReset(client, error(client, words("WATCH", names((size + 1) / 2, 384 / 2))));
@@ -122,14 +121,14 @@ final class SmallHeapTest {
     }
 
     /** Gives back what the client has taken. */
-    private static String andReset(Wire client, String refusal) {
+    private static String andReset(Connection client, String refusal) {
         client.request("RESET");
         await().pollInSameThread().until(() -> client.frame().equals(new Frame.SimpleString("RESET")));
         return refusal;
     }
 
     /** Searches in hashes with these texts. */
-    private static String search(Wire client, Stream<String> texts, String request) {
+    private static String search(Connection client, Stream<String> texts, String request) {
         reply(client, words("FT.CREATE i PREFIX 1 row: SCHEMA n NUMERIC"));
         List<String> values = texts.toList();
         assertThat(firstError(client, values.size(), i -> words("HSET row:" + i + " n 1 f", values.get(i)))).isEmpty();
@@ -139,7 +138,7 @@ final class SmallHeapTest {
     }
 
     /** Loads libraries that are as long as these texts. */
-    private static String load(Wire client, Stream<String> texts) {
+    private static String load(Connection client, Stream<String> texts) {
         List<String> refusals = new ArrayList<>();
         texts.forEach(text -> {
             String code = "#!lua name=l%1$d\nredis.register_function('f%1$d', function() end)--".formatted(refusals.size());
@@ -150,7 +149,7 @@ final class SmallHeapTest {
     }
 
     /** The node refuses a request when it reads the number of its arguments. */
-    private static String announceKeys(Wire client, long count) {
+    private static String announceKeys(Connection client, long count) {
         client.send("*" + count + "\r\n");
         if (client.isSilent(100)) {
             client.send("$6\r\nEXISTS\r\n" + "$1\r\nk\r\n".repeat((int) count - 1));
@@ -176,20 +175,20 @@ final class SmallHeapTest {
     @Test
     void argumentsAndFunctionsCountToo() throws InterruptedException, ExecutionException {
         requireRefusals("EVAL", "return 1", "0", text(20 * MB), text(20 * MB));
-        try (Wire client = node.connect()) {
+        try (Connection client = node.connect()) {
             reply(client, "FUNCTION", "LOAD", """
                     #!lua name=greedy
                     local kept = {}
                     redis.register_function('keep', function() for i = 1, 99 do kept[#kept + 1] = string.rep('x', 1e6) end end)""");
             requireRefusals("FCALL", "keep", "0");
-            assertThat(client.ask("EVAL", "return #string.rep('x', 2e5)", "0")).as("a small script").isEqualTo("(integer) 200000");
+            assertThat(client.cli("EVAL", "return #string.rep('x', 2e5)", "0")).as("a small script").isEqualTo("(integer) 200000");
             reply(client, words("FT.CREATE late PREFIX 1 late: SCHEMA f TEXT"));
             reply(client, "HSET", "late:1", "f", "word" + " ".repeat(468 * KB));
             assertThat(error(client, words("FT.SEARCH late word NOCONTENT"))).startsWith("OOM");
             reply(client, "FUNCTION", "FLUSH");
-            assertThat(client.ask("FT.SEARCH", "late", "word", "NOCONTENT")).contains("late:1");
+            assertThat(client.cli("FT.SEARCH", "late", "word", "NOCONTENT")).contains("late:1");
             reply(client, words("FT.DROPINDEX late DD"));
-            assertThat(client.ask("EVAL", "return #ARGV[1]", "0", text(17 * MB))).isEqualTo("(integer) " + 17 * MB);
+            assertThat(client.cli("EVAL", "return #ARGV[1]", "0", text(17 * MB))).isEqualTo("(integer) " + 17 * MB);
         }
     }
 
@@ -197,7 +196,7 @@ final class SmallHeapTest {
     private void requireRefusals(String... request) throws InterruptedException, ExecutionException {
         try (ExecutorService clients = Executors.newFixedThreadPool(SmallHeapNode.EVENT_LOOPS)) {
             List<Future<String>> errors = Stream.generate(() -> clients.submit(() -> {
-                try (Wire client = node.connect()) {
+                try (Connection client = node.connect()) {
                     return error(client, request);
                 }
             })).limit(SmallHeapNode.EVENT_LOOPS).toList();

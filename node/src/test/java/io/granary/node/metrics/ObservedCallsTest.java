@@ -8,7 +8,7 @@ import io.granary.node.kit.OwnServer;
 import io.granary.node.kit.SharedServer;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.lang.management.ManagementFactory;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -3,7 +3,7 @@ package io.granary.node.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -2,8 +2,8 @@ package io.granary.node.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,11 +18,11 @@ class ClientListenerTest {
     @ParameterizedTest
     @ValueSource(strings = {"1", "2"})
     void aHostWithoutAnAddressIsRefusedAndTheOldAddressStays(String loops) {
-        try (TestNode node = TestNode.start("--io-threads", loops); Wire wire = Wire.to(node)) {
+        try (TestNode node = TestNode.start("--io-threads", loops); Connection wire = Connection.raw(node)) {
             // this name is invalid, so the system does not ask a name server for it
             wire.request("CONFIG", "SET", "bind", "1:2:3");
             assertThat(wire.frame().text()).endsWith("Failed to bind to specified addresses.");
-            try (Wire later = Wire.to(node)) {
+            try (Connection later = Connection.raw(node)) {
                 later.request("PING");
                 assertThat(later.frame().text()).isEqualTo("PONG");
             }
@@ -34,7 +34,7 @@ class ClientListenerTest {
     @ValueSource(strings = {"1", "2"})
     void aNodeStopsWhileAClientChangesItsSockets(String loops) {
         TestNode node = TestNode.start("--io-threads", loops);
-        try (Wire wire = Wire.to(node)) {
+        try (Connection wire = Connection.raw(node)) {
             wire.send("CONFIG SET tcp-keepalive 60\r\nCONFIG SET tcp-keepalive 61\r\n".repeat(CHANGES));
             assertThat(wire.frame().text()).isEqualTo("OK");
             CompletableFuture.runAsync(node::close).orTimeout(SECONDS_MAX, TimeUnit.SECONDS).join();

@@ -2,8 +2,8 @@ package io.granary.node.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -47,11 +47,11 @@ class HalfClosedClientTest {
     @ParameterizedTest
     @ValueSource(strings = {"auto", "nio"})
     void aBlockedClientIsGoneAndTakesNothing(String transport) throws IOException {
-        try (TestNode node = TestNode.start("--io-transport", transport); Wire other = Wire.to(node)) {
+        try (TestNode node = TestNode.start("--io-transport", transport); Connection other = Connection.raw(node)) {
             assertThat(exchange(node, "BLPOP queue 0\r\n")).isEmpty();
             assertThat(exchange(node, "WAIT 1 0\r\n")).isEmpty();
-            assertThat(other.ask("RPUSH", "queue", "job")).isEqualTo("(integer) 1");
-            assertThat(other.ask("LLEN", "queue")).isEqualTo("(integer) 1");
+            assertThat(other.cli("RPUSH", "queue", "job")).isEqualTo("(integer) 1");
+            assertThat(other.cli("LLEN", "queue")).isEqualTo("(integer) 1");
         }
     }
 

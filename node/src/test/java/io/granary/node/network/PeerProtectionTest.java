@@ -3,8 +3,8 @@ package io.granary.node.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -60,14 +60,14 @@ class PeerProtectionTest {
 
     @Test
     void aReplicaFromTheInternetIsToldWhatToDo() throws IOException {
-        try (TestNode node = open(); Wire operator = Wire.to(node)) {
+        try (TestNode node = open(); Connection operator = Connection.raw(node)) {
             assertThat(sync("127.0.0.1", node.port())).startsWith("+FULLRESYNC");
             assertThat(sync(STRANGER, node.port())).startsWith("-DENIED This node has neither a password nor TLS")
                     .contains("requirepass", "tls-replication", "protected-peers");
             assertThat(node.log()).contains("Replica " + STRANGER + ":").contains("refused: DENIED");
-            operator.ask("CONFIG", "SET", "protected-peers", "no");
+            operator.cli("CONFIG", "SET", "protected-peers", "no");
             assertThat(sync(STRANGER, node.port())).startsWith("+FULLRESYNC");
-            operator.ask("CONFIG", "SET", "protected-peers", "yes", "requirepass", "secret");
+            operator.cli("CONFIG", "SET", "protected-peers", "yes", "requirepass", "secret");
             assertThat(sync(STRANGER, node.port())).startsWith("-NOAUTH");
         }
     }
@@ -77,21 +77,22 @@ class PeerProtectionTest {
         try (TestNode node = open("--cluster-enabled", "yes");
                 TestNode friend = open("--cluster-enabled", "yes", "--bind-source-addr", "127.0.0.1");
                 TestNode stranger = open("--cluster-enabled", "yes", "--bind-source-addr", STRANGER, "--cluster-announce-ip", "127.0.0.1");
-                Wire toNode = Wire.to(node); Wire toFriend = Wire.to(friend); Wire toStranger = Wire.to(stranger)) {
+                Connection toNode = Connection.raw(node); Connection toFriend = Connection.raw(friend);
+                Connection toStranger = Connection.raw(stranger)) {
             String port = Integer.toString(node.port());
-            toStranger.ask("CLUSTER", "MEET", "127.0.0.1", port);
+            toStranger.cli("CLUSTER", "MEET", "127.0.0.1", port);
             await().until(() -> node.log().contains("refused: DENIED This node has neither a password nor TLS"));
             await().until(() -> stranger.log().contains("it says: -DENIED This node has neither a password nor TLS"));
-            toFriend.ask("CLUSTER", "MEET", "127.0.0.1", port);
-            await().until(() -> toNode.ask("CLUSTER", "INFO").contains("cluster_known_nodes:2"));
-            assertThat(toNode.ask("CLUSTER", "NODES")).doesNotContain(toStranger.ask("CLUSTER", "MYID"));
+            toFriend.cli("CLUSTER", "MEET", "127.0.0.1", port);
+            await().until(() -> toNode.cli("CLUSTER", "INFO").contains("cluster_known_nodes:2"));
+            assertThat(toNode.cli("CLUSTER", "NODES")).doesNotContain(toStranger.cli("CLUSTER", "MYID"));
 
-            toNode.ask("CONFIG", "SET", "protected-peers", "no");
-            toStranger.ask("CONFIG", "SET", "cluster-node-timeout", "1000");
+            toNode.cli("CONFIG", "SET", "protected-peers", "no");
+            toStranger.cli("CONFIG", "SET", "cluster-node-timeout", "1000");
             await().until(() -> {
                 // the first handshake may still be running, and then a second CLUSTER MEET has no effect
-                toStranger.ask("CLUSTER", "MEET", "127.0.0.1", port);
-                return toNode.ask("CLUSTER", "INFO").contains("cluster_known_nodes:3");
+                toStranger.cli("CLUSTER", "MEET", "127.0.0.1", port);
+                return toNode.cli("CLUSTER", "INFO").contains("cluster_known_nodes:3");
             });
         }
     }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

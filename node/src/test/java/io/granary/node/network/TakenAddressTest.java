@@ -1,14 +1,15 @@
 package io.granary.node.network;
 
+import static io.granary.node.kit.OneRequest.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.StandalonePorts;
+import io.granary.slots.kit.Connection;
 import java.time.Duration;
 
 /** A member announces the port of a server outside of its cluster. So the other members dial a stranger, as if it had got the address. */
@@ -16,14 +17,8 @@ class TakenAddressTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    private static String ask(int port, String... request) {
-        try (Wire client = Wire.to(port)) {
-            return client.ask(request);
-        }
-    }
-
     private static void announce(EmbeddedCluster cluster, EmbeddedNode member, int port) {
-        assertThat(ask(member.port(), "CONFIG", "SET", "cluster-announce-port", Integer.toString(port))).isEqualTo("OK");
+        assertThat(cli(member.port(), "CONFIG", "SET", "cluster-announce-port", Integer.toString(port))).isEqualTo("OK");
         await().atMost(TIMEOUT).until(() -> cluster.nodes().stream().allMatch(node -> node.view().node(member.id()).port() == port));
     }
 
@@ -33,15 +28,15 @@ class TakenAddressTest {
             int foreign = StandalonePorts.open(theirs.node(0));
             announce(ours, ours.node(0), theirs.node(0).port());
             int entrance = StandalonePorts.open(ours.node(1));
-            try (Wire client = Wire.to(entrance)) {
+            try (Connection client = Connection.raw(entrance)) {
                 assertThat(client.request("RPUSH", "jobs", "ours").isSilent(1000)).isTrue();
-                assertThat(ask(ours.node(1).port(), "PROBLEMS")).contains("address-taken", theirs.node(0).id().hex());
+                assertThat(cli(ours.node(1).port(), "PROBLEMS")).contains("address-taken", theirs.node(0).id().hex());
 
                 announce(ours, ours.node(0), ours.node(0).port());
                 assertThat(client.frame().text()).isEqualTo("1");
             }
-            assertThat(ask(ours.node(1).port(), "PROBLEMS")).doesNotContain("address-taken");
-            assertThat(ask(foreign, "EXISTS", "jobs")).isEqualTo("(integer) 0");
+            assertThat(cli(ours.node(1).port(), "PROBLEMS")).doesNotContain("address-taken");
+            assertThat(cli(foreign, "EXISTS", "jobs")).isEqualTo("(integer) 0");
         }
     }
 
@@ -50,17 +45,17 @@ class TakenAddressTest {
         try (EmbeddedCluster ours = EmbeddedCluster.start(2, "--cluster-shared", "users"); EmbeddedCluster theirs = EmbeddedCluster.start(1)) {
             int asking = ours.node(0).port();
             int stranger = theirs.node(0).port();
-            assertThat(ask(asking, "FT.CREATE", "books", "SCHEMA", "town", "TAG")).isEqualTo("OK");
+            assertThat(cli(asking, "FT.CREATE", "books", "SCHEMA", "town", "TAG")).isEqualTo("OK");
             announce(ours, ours.node(1), stranger);
-            assertThat(ask(stranger, "CONFIG", "RESETSTAT")).isEqualTo("OK");
+            assertThat(cli(stranger, "CONFIG", "RESETSTAT")).isEqualTo("OK");
 
-            assertThat(ask(asking, "FT.SEARCH", "books", "*")).contains("at this address is node " + theirs.node(0).id().hex());
-            ask(asking, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "1", "1", "NODE", ours.node(1).id().hex());
-            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(ask(asking, "CLUSTER", "GETSLOTMIGRATIONS")).contains("at this address is"));
-            assertThat(ask(stranger, "INFO", "commandstats")).doesNotContain("cmdstat_cluster");
+            assertThat(cli(asking, "FT.SEARCH", "books", "*")).contains("at this address is node " + theirs.node(0).id().hex());
+            cli(asking, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "1", "1", "NODE", ours.node(1).id().hex());
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(cli(asking, "CLUSTER", "GETSLOTMIGRATIONS")).contains("at this address is"));
+            assertThat(cli(stranger, "INFO", "commandstats")).doesNotContain("cmdstat_cluster");
 
-            ask(ours.node(1).port(), "ACL", "SETUSER", "app");
-            await().during(Duration.ofSeconds(3)).until(() -> !ask(stranger, "INFO", "commandstats").contains("cmdstat_cluster"));
+            cli(ours.node(1).port(), "ACL", "SETUSER", "app");
+            await().during(Duration.ofSeconds(3)).until(() -> !cli(stranger, "INFO", "commandstats").contains("cmdstat_cluster"));
         }
     }
 
@@ -72,12 +67,12 @@ class TakenAddressTest {
             StandalonePorts.open(ours.node(1));
             announce(ours, ours.node(0), theirs.node(0).port());
             int sentinel = StandalonePorts.open(ours.node(1), "sentinel-port");
-            await().atMost(TIMEOUT).until(() -> ask(ours.node(1).port(), "PROBLEMS").contains("address-taken"));
-            assertThat(ask(sentinel, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")).doesNotContain(foreign);
-            assertThat(ask(theirs.node(0).port(), "INFO", "commandstats")).doesNotContain("cmdstat_cluster|ports");
+            await().atMost(TIMEOUT).until(() -> cli(ours.node(1).port(), "PROBLEMS").contains("address-taken"));
+            assertThat(cli(sentinel, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")).doesNotContain(foreign);
+            assertThat(cli(theirs.node(0).port(), "INFO", "commandstats")).doesNotContain("cmdstat_cluster|ports");
 
             announce(ours, ours.node(0), ours.node(0).port());
-            await().atMost(TIMEOUT).until(() -> ask(sentinel, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster").contains(owner));
+            await().atMost(TIMEOUT).until(() -> cli(sentinel, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster").contains(owner));
         }
     }
 
@@ -89,19 +84,19 @@ class TakenAddressTest {
             int owner = ours.node(1).port();
             int stranger = theirs.node(0).port();
             // both keys belong to the second node
-            ask(source, "SET", "{a}first", "value");
-            ask(ours.node(0).port(), "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source));
-            await().atMost(TIMEOUT).until(() -> ask(owner, "EXISTS", "{a}first").equals("(integer) 1"));
+            cli(source, "SET", "{a}first", "value");
+            cli(ours.node(0).port(), "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source));
+            await().atMost(TIMEOUT).until(() -> cli(owner, "EXISTS", "{a}first").equals("(integer) 1"));
 
             announce(ours, ours.node(1), stranger);
-            ask(stranger, "CONFIG", "RESETSTAT");
-            ask(owner, "CLIENT", "KILL", "LADDR", "127.0.0.1:" + owner);
-            ask(source, "SET", "{a}second", "value");
-            await().during(Duration.ofSeconds(3)).atMost(TIMEOUT).until(() -> ask(owner, "EXISTS", "{a}second").equals("(integer) 0"));
-            assertThat(ask(stranger, "INFO", "commandstats")).contains("cmdstat_replconf").doesNotContain("cmdstat_cluster");
+            cli(stranger, "CONFIG", "RESETSTAT");
+            cli(owner, "CLIENT", "KILL", "LADDR", "127.0.0.1:" + owner);
+            cli(source, "SET", "{a}second", "value");
+            await().during(Duration.ofSeconds(3)).atMost(TIMEOUT).until(() -> cli(owner, "EXISTS", "{a}second").equals("(integer) 0"));
+            assertThat(cli(stranger, "INFO", "commandstats")).contains("cmdstat_replconf").doesNotContain("cmdstat_cluster");
 
             announce(ours, ours.node(1), owner);
-            await().atMost(TIMEOUT).until(() -> ask(owner, "EXISTS", "{a}second").equals("(integer) 1"));
+            await().atMost(TIMEOUT).until(() -> cli(owner, "EXISTS", "{a}second").equals("(integer) 1"));
         }
     }
 
@@ -119,21 +114,21 @@ class TakenAddressTest {
         try (EmbeddedCluster ours = EmbeddedCluster.startWithReplicas(1, 1); TestNode stranger = TestNode.start(ofStranger)) {
             int primary = ours.node(0).port();
             int replica = ours.node(1).port();
-            assertThat(ask(primary, "SET", "key", "ours")).isEqualTo("OK");
-            await().atMost(TIMEOUT).until(() -> ask(replica, "DBSIZE").equals("(integer) 1"));
+            assertThat(cli(primary, "SET", "key", "ours")).isEqualTo("OK");
+            await().atMost(TIMEOUT).until(() -> cli(replica, "DBSIZE").equals("(integer) 1"));
             for (int port : new int[] {primary, stranger.port()}) {
-                assertThat(ask(port, "ACL", "SETUSER", "nodes", "on", ">secret", "+psync", "+replconf", "+ping")).isEqualTo("OK");
+                assertThat(cli(port, "ACL", "SETUSER", "nodes", "on", ">secret", "+psync", "+replconf", "+ping")).isEqualTo("OK");
             }
-            assertThat(ask(replica, "CONFIG", "SET", "masteruser", "nodes", "masterauth", "secret")).isEqualTo("OK");
+            assertThat(cli(replica, "CONFIG", "SET", "masteruser", "nodes", "masterauth", "secret")).isEqualTo("OK");
 
             announce(ours, ours.node(0), stranger.port());
-            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(ask(replica, "INFO", "replication")).contains(reason));
-            assertThat(ask(stranger.port(), "INFO", "commandstats")).doesNotContain("cmdstat_psync");
-            assertThat(ask(replica, "DBSIZE")).isEqualTo("(integer) 1");
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(cli(replica, "INFO", "replication")).contains(reason));
+            assertThat(cli(stranger.port(), "INFO", "commandstats")).doesNotContain("cmdstat_psync");
+            assertThat(cli(replica, "DBSIZE")).isEqualTo("(integer) 1");
 
             announce(ours, ours.node(0), primary);
             await().atMost(TIMEOUT).until(ours.node(1)::isInSync);
-            assertThat(ask(primary, "ACL", "LOG")).doesNotContain("nodes");
+            assertThat(cli(primary, "ACL", "LOG")).doesNotContain("nodes");
         }
     }
 }

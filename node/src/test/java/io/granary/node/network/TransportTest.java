@@ -2,10 +2,10 @@ package io.granary.node.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
 import io.granary.resp.RequestEncoder;
+import io.granary.slots.kit.Connection;
 import io.netty.channel.uring.IoUring;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -62,7 +62,7 @@ class TransportTest {
 
     private static void talk(TestNode node, int number) {
         Random random = new Random(number);
-        try (Wire wire = Wire.to(node)) {
+        try (Connection wire = Connection.raw(node)) {
             for (int round = 0; round < ROUNDS; round++) {
                 List<String> messages = new ArrayList<>();
                 for (int i = 0; i < 10; i++) {
@@ -78,7 +78,7 @@ class TransportTest {
     }
 
     /** Sends a pipeline in pieces of all sizes. It reads no reply until the end, so each value is overwritten while its reply waits. */
-    private static void overwriteLargeValues(Wire wire, String key, Random random) {
+    private static void overwriteLargeValues(Connection wire, String key, Random random) {
         List<byte[]> values = new ArrayList<>();
         ByteArrayOutputStream pipeline = new ByteArrayOutputStream();
         for (int i = 0; i < 6; i++) {

@@ -7,9 +7,9 @@ import static io.granary.node.problem.Effect.NO_WRITES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.node.system.Machine;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 class ProblemsTest {
 
     private final TestNode node = TestNode.start("--busy-reply-threshold", "10");
-    private final Wire operator = Wire.to(node);
-    private final Wire client = Wire.to(node);
+    private final Connection operator = Connection.raw(node);
+    private final Connection client = Connection.raw(node);
 
     @AfterEach
     void stop() {
@@ -30,18 +30,18 @@ class ProblemsTest {
     @Test
     void aPauseOfAllClientsDoesNotDelayTheList() {
         assertThat(Reported.by(operator)).isEmpty();
-        assertThat(client.ask("CLIENT", "PAUSE", "600000", "WRITE")).isEqualTo("OK");
+        assertThat(client.cli("CLIENT", "PAUSE", "600000", "WRITE")).isEqualTo("OK");
         assertThat(awaitProblem(ProblemCode.PAUSED, NO_WRITES).slots()).isEqualTo("0-16383");
-        assertThat(client.ask("CLIENT", "PAUSE", "600000", "ALL")).isEqualTo("OK");
+        assertThat(client.cli("CLIENT", "PAUSE", "600000", "ALL")).isEqualTo("OK");
         awaitProblem(ProblemCode.PAUSED, NO_SERVICE);
     }
 
     @Test
     void aPauseOfAllClientsDoesNotDelayTheLoginForTheList() {
         configure("requirepass", "secret");
-        assertThat(operator.ask("CLIENT", "PAUSE", "600000", "ALL")).isEqualTo("OK");
-        try (Wire late = Wire.to(node)) {
-            assertThat(late.ask("AUTH", "secret")).isEqualTo("OK");
+        assertThat(operator.cli("CLIENT", "PAUSE", "600000", "ALL")).isEqualTo("OK");
+        try (Connection late = Connection.raw(node)) {
+            assertThat(late.cli("AUTH", "secret")).isEqualTo("OK");
             Reported.await(() -> Reported.by(late), ProblemCode.PAUSED, NO_SERVICE);
         }
     }
@@ -50,23 +50,23 @@ class ProblemsTest {
     void aBusyScriptDoesNotDelayTheList() {
         client.request("EVAL", "while true do end", "0");
         awaitProblem(ProblemCode.SCRIPT_BUSY, NO_SERVICE);
-        assertThat(operator.ask("GET", "key")).startsWith("(error) BUSY");
-        assertThat(operator.ask("SCRIPT", "KILL")).isEqualTo("OK");
+        assertThat(operator.cli("GET", "key")).startsWith("(error) BUSY");
+        assertThat(operator.cli("SCRIPT", "KILL")).isEqualTo("OK");
         awaitNoProblem();
     }
 
     @Test
     void aFullMemoryIsAProblemOnlyIfNoKeyCanBeEvicted() {
-        assertThat(client.ask("SETRANGE", "large", "3000000", "x")).isEqualTo("(integer) 3000001");
+        assertThat(client.cli("SETRANGE", "large", "3000000", "x")).isEqualTo("(integer) 3000001");
         configure("maxmemory", "2mb");
         assertThat(awaitProblem(ProblemCode.MEMORY_FULL, NO_WRITES).cause()).isEqualTo("refuses writes, because its memory is full (2.00M)");
-        assertThat(client.ask("SET", "key", "1")).startsWith("(error) OOM");
+        assertThat(client.cli("SET", "key", "1")).startsWith("(error) OOM");
 
         configure("maxmemory-policy", "volatile-lru");
         awaitProblem(ProblemCode.MEMORY_FULL, NO_WRITES);
         configure("maxmemory-policy", "allkeys-lru");
         awaitNoProblem();
-        assertThat(client.ask("SET", "key", "1")).isEqualTo("OK");
+        assertThat(client.cli("SET", "key", "1")).isEqualTo("OK");
     }
 
     @Test
@@ -80,10 +80,10 @@ class ProblemsTest {
     @Test
     void aFullMemoryGroupIsNamed() {
         configure("memory-group", "sessions pattern session:* limit 1mb policy noeviction");
-        assertThat(client.ask("SETRANGE", "session:1", "2000000", "x")).isEqualTo("(integer) 2000001");
-        assertThat(client.ask("SET", "session:2", "1")).startsWith("(error) OOM");
+        assertThat(client.cli("SETRANGE", "session:1", "2000000", "x")).isEqualTo("(integer) 2000001");
+        assertThat(client.cli("SET", "session:2", "1")).startsWith("(error) OOM");
         assertThat(awaitProblem(ProblemCode.GROUP_FULL, AT_RISK).cause()).contains("sessions");
-        assertThat(client.ask("DEL", "session:1")).isEqualTo("(integer) 1");
+        assertThat(client.cli("DEL", "session:1")).isEqualTo("(integer) 1");
         awaitNoProblem();
     }
 
@@ -91,16 +91,16 @@ class ProblemsTest {
     void missingReplicasRefuseWrites() {
         configure("min-replicas-to-write", "1");
         awaitProblem(ProblemCode.TOO_FEW_REPLICAS, NO_WRITES);
-        assertThat(client.ask("SET", "key", "1")).startsWith("(error) NOREPLICAS");
+        assertThat(client.cli("SET", "key", "1")).startsWith("(error) NOREPLICAS");
         configure("min-replicas-to-write", "0");
         awaitNoProblem();
     }
 
     @Test
     void aRefusedClientIsAProblem() {
-        assertThat(client.ask("PING")).isEqualTo("PONG");
+        assertThat(client.cli("PING")).isEqualTo("PONG");
         configure("maxclients", "2");
-        try (Wire third = Wire.to(node)) {
+        try (Connection third = Connection.raw(node)) {
             assertThat(third.reply()).contains("max number of clients");
         }
         awaitProblem(ProblemCode.CLIENTS_FULL, AT_RISK);
@@ -108,23 +108,23 @@ class ProblemsTest {
 
     @Test
     void flushedKeysAreNamedUntilTheyAreBack() {
-        assertThat(client.ask("MSET", "a", "1", "b", "2")).isEqualTo("OK");
-        assertThat(client.ask("FLUSHALL")).isEqualTo("OK");
+        assertThat(client.cli("MSET", "a", "1", "b", "2")).isEqualTo("OK");
+        assertThat(client.cli("FLUSHALL")).isEqualTo("OK");
         assertThat(awaitProblem(ProblemCode.KEYS_FLUSHED, NONE).cause()).isEqualTo("has just deleted 2 keys with FLUSHALL or FLUSHDB");
-        assertThat(client.ask("UNDO", "FLUSHALL")).isEqualTo("OK");
+        assertThat(client.cli("UNDO", "FLUSHALL")).isEqualTo("OK");
         awaitNoProblem();
     }
 
     @Test
     void theListNeedsALogin() {
         configure("requirepass", "secret");
-        try (Wire stranger = Wire.to(node)) {
-            assertThat(stranger.ask("PROBLEMS")).startsWith("(error) NOAUTH");
+        try (Connection stranger = Connection.raw(node)) {
+            assertThat(stranger.cli("PROBLEMS")).startsWith("(error) NOAUTH");
         }
     }
 
     private void configure(String directive, String value) {
-        assertThat(operator.ask("CONFIG", "SET", directive, value)).isEqualTo("OK");
+        assertThat(operator.cli("CONFIG", "SET", directive, value)).isEqualTo("OK");
     }
 
     private Reported awaitProblem(ProblemCode code, Effect effect) {

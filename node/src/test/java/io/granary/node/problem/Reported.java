@@ -2,8 +2,8 @@ package io.granary.node.problem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -15,12 +15,12 @@ import org.awaitility.Awaitility;
 public record Reported(String code, String effect, long sinceMs, String slots, List<String> nodes, String cause) {
 
     public static List<Reported> by(int port) {
-        try (Wire wire = Wire.to(port)) {
+        try (Connection wire = Connection.raw(port)) {
             return by(wire);
         }
     }
 
-    public static List<Reported> by(Wire wire) {
+    public static List<Reported> by(Connection wire) {
         return in(wire.request("PROBLEMS").frame());
     }
 

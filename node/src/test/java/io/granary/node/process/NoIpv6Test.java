@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.Main;
 import io.granary.node.embedded.NodePorts;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.Scrape;
@@ -12,7 +11,7 @@ import io.granary.node.kit.SharedServer;
 import io.granary.node.kit.TestNode;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.simulation.Simulated;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -208,7 +207,8 @@ class MetricsPortTest {
     /** Without cluster mode, a script holds the lock of all keys. */
     @Test
     void thePageWaitsForNoScript() {
-        try (TestNode node = TestNode.start("--busy-reply-threshold", "20"); Connection client = node.connect(); Wire caller = Wire.to(node.port())) {
+        try (TestNode node = TestNode.start("--busy-reply-threshold", "20"); Connection client = node.connect();
+                Connection caller = Connection.raw(node.port())) {
             int port = Scrape.open(client);
             caller.request("EVAL", "while true do end", "0");
             await().untilAsserted(() -> assertThat(raw(port, PAGE)).contains("granary_problem_slots{code=\"script-busy\",effect=\"no-service\"}"));

@@ -8,7 +8,7 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.InfoText;
 import io.granary.node.kit.Scrape;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

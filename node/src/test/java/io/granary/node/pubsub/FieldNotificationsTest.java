@@ -3,8 +3,8 @@ package io.granary.node.pubsub;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -37,10 +37,10 @@ class FieldNotificationsTest {
     @Test
     void eachCommandNamesTheFieldsThatItHasChanged() {
         try (TestNode node = TestNode.startExpiring("--notify-keyspace-events", "AS");
-                Wire subscriber = Wire.to(node); Wire client = Wire.to(node)) {
-            subscriber.ask("SUBSCRIBE", "__subkeyspace@0__:h");
+                Connection subscriber = Connection.raw(node); Connection client = Connection.raw(node)) {
+            subscriber.cli("SUBSCRIBE", "__subkeyspace@0__:h");
             for (String[] row : EVENTS) {
-                client.ask(row[0].split(" "));
+                client.cli(row[0].split(" "));
                 List<String> received = new ArrayList<>();
                 for (String expected : row[1].split(" ")) {
                     if (!expected.isEmpty()) {
@@ -57,13 +57,13 @@ class FieldNotificationsTest {
     @Test
     void expiredFieldsOfManyMegabytesAreNotPublished() {
         try (TestNode node = TestNode.startExpiring("--notify-keyspace-events", "AS");
-                Wire subscriber = Wire.to(node); Wire client = Wire.to(node)) {
-            subscriber.ask("SUBSCRIBE", "__subkeyspace@0__:h");
+                Connection subscriber = Connection.raw(node); Connection client = Connection.raw(node)) {
+            subscriber.cli("SUBSCRIBE", "__subkeyspace@0__:h");
             String large = "f".repeat(5_000_000);
-            client.ask("HSET", "h", large, "1");
-            client.ask("HPEXPIRE", "h", "1", "FIELDS", "1", large);
-            await().until(() -> client.ask("EXISTS", "h"), "(integer) 0"::equals);
-            client.ask("HSET", "h", "small", "1");
+            client.cli("HSET", "h", large, "1");
+            client.cli("HPEXPIRE", "h", "1", "FIELDS", "1", large);
+            await().until(() -> client.cli("EXISTS", "h"), "(integer) 0"::equals);
+            client.cli("HSET", "h", "small", "1");
             assertThat(text(subscriber.reply().split("\n")[2])).isEqualTo("hset|5:small");
         }
     }
@@ -71,9 +71,9 @@ class FieldNotificationsTest {
     @Test
     void theChannelsAreThoseOfRedis() {
         try (TestNode node = TestNode.start("--notify-keyspace-events", "hSTIV");
-                Wire subscriber = Wire.to(node); Wire client = Wire.to(node)) {
-            subscriber.ask("PSUBSCRIBE", "__*");
-            client.ask("HSET", "key", "a", "1", "b", "2");
+                Connection subscriber = Connection.raw(node); Connection client = Connection.raw(node)) {
+            subscriber.cli("PSUBSCRIBE", "__*");
+            client.cli("HSET", "key", "a", "1", "b", "2");
             List<String> received = new ArrayList<>();
             for (int i = 0; i < 5; i++) {
                 String[] message = subscriber.reply().split("\n");
@@ -83,7 +83,7 @@ class FieldNotificationsTest {
                     "__subkeyspace@0__:key hset|1:a,1:b", "__subkeyevent@0__:hset 3:key|1:a,1:b",
                     "__subkeyspaceitem@0__:key\\na hset", "__subkeyspaceitem@0__:key\\nb hset",
                     "__subkeyspaceevent@0__:hset|key 1:a,1:b");
-            assertThat(client.ask("CONFIG", "GET", "notify-keyspace-events")).contains("hSTIV");
+            assertThat(client.cli("CONFIG", "GET", "notify-keyspace-events")).contains("hSTIV");
         }
     }
 }

@@ -1,9 +1,9 @@
 package io.granary.node.pubsub;
 
+import static io.granary.node.kit.OneRequest.cli;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeId;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.slots.Slot;
@@ -52,18 +52,12 @@ class SubscriptionsThroughFailoverTest {
         cluster.close();
     }
 
-    private static String ask(EmbeddedNode node, String... request) {
-        try (Wire client = Wire.to(node.port())) {
-            return client.ask(request);
-        }
-    }
-
     private Stream<EmbeddedNode> running() {
         return cluster.nodes().stream().filter(EmbeddedNode::isRunning);
     }
 
     private boolean hasSubscriber(EmbeddedNode node, String channel) {
-        return ask(node, "PUBSUB", "NUMSUB", channel).contains("(integer) 1");
+        return cli(node, "PUBSUB", "NUMSUB", channel).contains("(integer) 1");
     }
 
     /**
@@ -74,7 +68,7 @@ class SubscriptionsThroughFailoverTest {
         await().atMost(PATIENCE).until(() -> running().anyMatch(node -> hasSubscriber(node, channel)));
         EmbeddedNode node = running().filter(each -> hasSubscriber(each, channel)).findFirst().orElseThrow();
         if (!node.view().myself().isPrimary()) {
-            ask(node, "CLUSTER", "FAILOVER");
+            cli(node, "CLUSTER", "FAILOVER");
             await().atMost(PATIENCE).until(() -> node.view().myself().isPrimary());
         }
         NodeId id = node.id();
@@ -84,7 +78,7 @@ class SubscriptionsThroughFailoverTest {
                 && IntStream.range(0, Slot.COUNT).noneMatch(slot -> other.view().owner(slot).id().equals(id)));
         String message = "behind the failover of " + channel;
         await().atMost(PATIENCE).until(() -> {
-            ask(other, "PUBLISH", channel, message);
+            cli(other, "PUBLISH", channel, message);
             return received.contains(message);
         });
         node.start();

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.node.kit.TestNode;
 import io.granary.node.system.Clock;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

@@ -3,11 +3,10 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -140,9 +139,9 @@ class FailoverUnderLoadTest {
                     dialogue.untilPsync();
                     dialogue.say("-ERR PSYNC FAILOVER replid must match my replid.\r\n").listen();
                 });
-                Wire replica = Wire.to(primary.port())) {
-            replica.ask("REPLCONF", "listening-port", Integer.toString(stubborn.port()));
-            replica.ask("REPLCONF", "capa", "eof", "capa", "psync2");
+                Connection replica = Connection.raw(primary.port())) {
+            replica.cli("REPLCONF", "listening-port", Integer.toString(stubborn.port()));
+            replica.cli("REPLCONF", "capa", "eof", "capa", "psync2");
             replica.request("PSYNC", "?", "-1");
             await().until(() -> primary.info("replication").get("slave0").contains("127.0.0.1"));
             await().until(() -> {

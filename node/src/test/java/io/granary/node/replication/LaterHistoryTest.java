@@ -8,7 +8,7 @@ import io.granary.node.embedded.Cuts;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

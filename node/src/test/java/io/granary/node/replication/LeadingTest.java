@@ -3,10 +3,10 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
 import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer.Kind;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Several clients write to a Granary primary at the same time. Its replicas are Granary nodes and redis-servers. */
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 class LeadingTest {
 
     private static final int WRITERS = 3;

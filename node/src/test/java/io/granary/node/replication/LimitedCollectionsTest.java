@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.CommandLine;
+import io.granary.slots.kit.CommandLine;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

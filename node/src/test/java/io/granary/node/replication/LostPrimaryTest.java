@@ -3,10 +3,10 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer.Kind;
-import io.granary.slots.transcript.NewerServer;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.NewerServer;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -27,8 +27,8 @@ final class LostPrimaryTest {
     private Path folder;
 
     private static String shards(Peer node) {
-        try (Wire client = Wire.to(node.port())) {
-            return client.ask("CLUSTER", "SHARDS");
+        try (Connection client = Connection.raw(node.port())) {
+            return client.cli("CLUSTER", "SHARDS");
         }
     }
 

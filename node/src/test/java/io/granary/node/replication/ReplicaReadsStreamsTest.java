@@ -3,10 +3,9 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.CliText;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -38,7 +37,8 @@ class ReplicaReadsStreamsTest {
     /** In Redis the reader waits for the next change of the stream. */
     @Test
     void aReplicaServesReadersWhenAFullSyncBringsEntries() {
-        try (Peer primary = Peer.start(Kind.GRANARY); Peer replica = Peer.start(Kind.GRANARY); Wire reader = Wire.to(replica.port())) {
+        try (Peer primary = Peer.start(Kind.GRANARY); Peer replica = Peer.start(Kind.GRANARY);
+                Connection reader = Connection.raw(replica.port())) {
             primary.ask("XADD", "s", "1-1", "field", "value");
             primary.ask("CONFIG", "SET", "repl-diskless-sync-delay", "3600");
             replica.follow(primary.port());

@@ -7,7 +7,7 @@ import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.CommandLine;
+import io.granary.slots.kit.CommandLine;
 import io.granary.slots.transcript.RandomCommands;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,12 +1,13 @@
 package io.granary.node.replication;
 
+import static io.granary.node.kit.OneRequest.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.tier.Programs;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.RedisServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +26,7 @@ class SentinelTest {
     private static final int SENTINELS = 3;
     private static final Duration PATIENCE = Duration.ofSeconds(45);
 
-    private final List<Process> sentinels = new ArrayList<>();
+    private final List<RedisServer> sentinels = new ArrayList<>();
     private final List<Integer> ports = new ArrayList<>();
     private final List<TestNode> nodes = new ArrayList<>();
 
@@ -35,8 +36,7 @@ class SentinelTest {
 
     @AfterEach
     void stop() {
-        sentinels.forEach(Process::destroy);
-        sentinels.forEach(sentinel -> sentinel.onExit().join());
+        sentinels.forEach(RedisServer::close);
         nodes.forEach(TestNode::close);
     }
 
@@ -47,7 +47,7 @@ class SentinelTest {
     }
 
     private static String info(TestNode node) {
-        try (Wire client = Wire.to(node)) {
+        try (Connection client = Connection.raw(node)) {
             return client.request("INFO", "replication").frame().text();
         }
     }
@@ -63,21 +63,13 @@ class SentinelTest {
                 sentinel down-after-milliseconds granary 60000
                 sentinel failover-timeout granary 5000
                 """.formatted(port, folder, primaryPort));
-        sentinels.add(new ProcessBuilder(Programs.find("redis-server").toString(), file.toString(), "--sentinel")
-                .redirectErrorStream(true).redirectOutput(folder.resolve("log-" + port).toFile()).start());
+        sentinels.add(RedisServer.launch(RedisServer.REDIS, folder, port, List.of(file.toString(), "--sentinel")));
         ports.add(port);
-    }
-
-    /** The reply of a sentinel or a node. */
-    private static String ask(int port, String... request) {
-        try (Wire client = Wire.to(port)) {
-            return client.ask(request);
-        }
     }
 
     /** Whether a sentinel knows the replica and both of the other sentinels. */
     private static boolean knowsAll(int port) {
-        String primary = ask(port, "SENTINEL", "MASTER", "granary");
+        String primary = cli(port, "SENTINEL", "MASTER", "granary");
         return primary.replaceAll("\\s*\\d+\\) ", " ").contains("\"num-slaves\" \"1\" \"num-other-sentinels\" \"2\"");
     }
 
@@ -90,19 +82,19 @@ class SentinelTest {
             startSentinel(primary.port());
         }
         await().atMost(PATIENCE).ignoreExceptions().until(() -> ports.stream().allMatch(SentinelTest::knowsAll));
-        try (Wire client = Wire.to(primary)) {
-            client.ask("SET", "key", "value");
-            assertThat(client.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
+        try (Connection client = Connection.raw(primary)) {
+            client.cli("SET", "key", "value");
+            assertThat(client.cli("WAIT", "1", "0")).isEqualTo("(integer) 1");
         }
         nodes.remove(primary);
         primary.close();
         // only now, so that a slow primary is not taken for a dead one
-        ports.forEach(port -> assertThat(ask(port, "SENTINEL", "SET", "granary", "down-after-milliseconds", "500")).isEqualTo("OK"));
+        ports.forEach(port -> assertThat(cli(port, "SENTINEL", "SET", "granary", "down-after-milliseconds", "500")).isEqualTo("OK"));
         String promoted = "1) \"127.0.0.1\"\n2) \"" + replica.port() + "\"";
         await().atMost(PATIENCE).until(() -> ports.stream().allMatch(
-                port -> ask(port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "granary").equals(promoted)));
+                port -> cli(port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "granary").equals(promoted)));
         assertThat(info(replica)).contains("role:master");
-        assertThat(ask(replica.port(), "GET", "key")).isEqualTo("\"value\"");
-        assertThat(ask(replica.port(), "SET", "key", "later")).isEqualTo("OK");
+        assertThat(cli(replica.port(), "GET", "key")).isEqualTo("\"value\"");
+        assertThat(cli(replica.port(), "SET", "key", "later")).isEqualTo("OK");
     }
 }

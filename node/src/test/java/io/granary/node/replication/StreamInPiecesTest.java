@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.RequestEncoder;
-import io.granary.slots.transcript.CommandLine;
+import io.granary.slots.kit.CommandLine;
 import io.granary.slots.transcript.RandomCommands;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;

@@ -3,8 +3,8 @@ package io.granary.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
 import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LateClock;
 import io.granary.node.kit.LiveServer.Kind;
 import org.junit.jupiter.api.Test;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** A writable replica deletes expired keys itself only if its own clients have set their expiry. */
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 class WritableReplicaTest {
 
     private static Peer writable(Kind kind, Peer primary) {

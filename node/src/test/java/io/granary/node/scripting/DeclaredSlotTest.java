@@ -3,10 +3,10 @@ package io.granary.node.scripting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.LiveServer.Kind;
+import io.granary.slots.kit.Connection;
 import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 
@@ -18,21 +18,21 @@ class DeclaredSlotTest {
     @ParameterizedTest
     @EitherServer
     void anotherSlotIsRefused(Kind kind) {
-        try (LiveServer node = kind.start("--cluster-enabled", "yes"); Wire client = Wire.to(node)) {
-            client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
-            await().atMost(Duration.ofSeconds(30)).until(() -> client.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+        try (LiveServer node = kind.start("--cluster-enabled", "yes"); Connection client = Connection.raw(node)) {
+            client.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+            await().atMost(Duration.ofSeconds(30)).until(() -> client.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
             String set = "redis.call('SET', 'foo', 'bar') return 'done'";
-            client.ask("FUNCTION", "LOAD", "#!lua name=m\nredis.register_function('f', function() " + set + " end)");
+            client.cli("FUNCTION", "LOAD", "#!lua name=m\nredis.register_function('f', function() " + set + " end)");
 
-            assertThat(client.ask("EVAL", "#!lua\n" + set, "1", "bar")).startsWith(REFUSED);
-            assertThat(client.ask("FCALL", "f", "1", "bar")).startsWith(REFUSED);
-            assertThat(client.ask("EXISTS", "foo")).isEqualTo("(integer) 0");
+            assertThat(client.cli("EVAL", "#!lua\n" + set, "1", "bar")).startsWith(REFUSED);
+            assertThat(client.cli("FCALL", "f", "1", "bar")).startsWith(REFUSED);
+            assertThat(client.cli("EXISTS", "foo")).isEqualTo("(integer) 0");
 
-            assertThat(client.ask("EVAL", "#!lua\n" + set, "1", "{foo}")).isEqualTo("\"done\"");
-            assertThat(client.ask("EVAL", "#!lua\n" + set, "0")).isEqualTo("\"done\"");
-            assertThat(client.ask("FCALL", "f", "0")).isEqualTo("\"done\"");
-            assertThat(client.ask("EVAL", "#!lua flags=allow-cross-slot-keys\n" + set, "1", "bar")).isEqualTo("\"done\"");
-            assertThat(client.ask("EVAL", set, "1", "bar")).isEqualTo("\"done\"");
+            assertThat(client.cli("EVAL", "#!lua\n" + set, "1", "{foo}")).isEqualTo("\"done\"");
+            assertThat(client.cli("EVAL", "#!lua\n" + set, "0")).isEqualTo("\"done\"");
+            assertThat(client.cli("FCALL", "f", "0")).isEqualTo("\"done\"");
+            assertThat(client.cli("EVAL", "#!lua flags=allow-cross-slot-keys\n" + set, "1", "bar")).isEqualTo("\"done\"");
+            assertThat(client.cli("EVAL", set, "1", "bar")).isEqualTo("\"done\"");
         }
     }
 }

@@ -3,8 +3,8 @@ package io.granary.node.scripting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.LiveServer;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -22,9 +22,9 @@ class KeysFoundByScriptsTest {
 
     private static LiveServer cluster() {
         LiveServer node = LiveServer.Kind.GRANARY.start("--cluster-enabled", "yes", "--io-threads", Integer.toString(CLIENTS));
-        try (Wire client = Wire.to(node)) {
-            client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
-            await().until(() -> client.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+        try (Connection client = Connection.raw(node)) {
+            client.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+            await().until(() -> client.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
         }
         return node;
     }
@@ -38,11 +38,11 @@ class KeysFoundByScriptsTest {
         try (LiveServer node = cluster()) {
             List<List<String>> replies = IntStream.range(0, CLIENTS).<List<String>>mapToObj(_ -> new ArrayList<>()).toList();
             List<Thread> threads = IntStream.range(0, CLIENTS).mapToObj(i -> Thread.ofPlatform().daemon().start(() -> {
-                try (Wire client = Wire.to(node)) {
+                try (Connection client = Connection.raw(node)) {
                     // a client gets through in a third of its attempts
                     List<String> own = replies.get(i);
                     while (own.size() < SCRIPTS || own.size() < SCRIPTS_MAX && !own.contains("\"done\"")) {
-                        own.add(client.ask("EVAL", script, "1", "key:" + i));
+                        own.add(client.cli("EVAL", script, "1", "key:" + i));
                     }
                 }
             })).toList();
@@ -56,10 +56,10 @@ class KeysFoundByScriptsTest {
 
     @Test
     void aScriptFindsTheOnlyKey() {
-        try (LiveServer node = cluster(); Wire client = Wire.to(node)) {
-            client.ask("SET", "only", "1");
-            assertThat(client.ask("EVAL", "return redis.call('RANDOMKEY')", "0")).isEqualTo("\"only\"");
-            assertThat(client.ask("EVAL", "return redis.call('RANDOMKEY')", "1", "other")).isEqualTo("\"only\"");
+        try (LiveServer node = cluster(); Connection client = Connection.raw(node)) {
+            client.cli("SET", "only", "1");
+            assertThat(client.cli("EVAL", "return redis.call('RANDOMKEY')", "0")).isEqualTo("\"only\"");
+            assertThat(client.cli("EVAL", "return redis.call('RANDOMKEY')", "1", "other")).isEqualTo("\"only\"");
         }
     }
 }

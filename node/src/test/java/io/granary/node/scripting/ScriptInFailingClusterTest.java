@@ -2,9 +2,9 @@ package io.granary.node.scripting;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.LiveServer;
 import io.granary.slots.Slot;
+import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
@@ -25,25 +25,25 @@ class ScriptInFailingClusterTest {
 
     @Test
     void bothHalvesOfATransferAreDone() {
-        try (LiveServer node = LiveServer.Kind.GRANARY.startOwningAllSlots(); Wire client = Wire.to(node)) {
-            assertThat(client.ask("EVAL", TRANSFER, "1", "{a}", "{a}to", "{a}from", "0")).isEqualTo("(integer) -5");
-            assertThat(client.ask("EVAL", "return redis.call('GET', '{a}to')", "0")).contains("while the cluster is down");
+        try (LiveServer node = LiveServer.Kind.GRANARY.startOwningAllSlots(); Connection client = Connection.raw(node)) {
+            assertThat(client.cli("EVAL", TRANSFER, "1", "{a}", "{a}to", "{a}from", "0")).isEqualTo("(integer) -5");
+            assertThat(client.cli("EVAL", "return redis.call('GET', '{a}to')", "0")).contains("while the cluster is down");
         }
     }
 
     @Test
     void theSecondHalfMayBeInAnotherSlot() {
-        try (LiveServer node = LiveServer.Kind.GRANARY.startOwningAllSlots(); Wire client = Wire.to(node)) {
-            assertThat(client.ask("EVAL", ANY_SLOT + TRANSFER, "0", "{a}to", "{b}from", "0")).isEqualTo("(integer) -5");
+        try (LiveServer node = LiveServer.Kind.GRANARY.startOwningAllSlots(); Connection client = Connection.raw(node)) {
+            assertThat(client.cli("EVAL", ANY_SLOT + TRANSFER, "0", "{a}to", "{b}from", "0")).isEqualTo("(integer) -5");
         }
     }
 
     @Test
     void aSlotThatTheNodeHasLostMeanwhileIsNotWritten() {
         String lost = Integer.toString(Slot.of("b".getBytes(StandardCharsets.US_ASCII)));
-        try (LiveServer node = LiveServer.Kind.GRANARY.startOwningAllSlots(); Wire client = Wire.to(node)) {
-            assertThat(client.ask("EVAL", ANY_SLOT + TRANSFER, "0", "{a}to", "{b}from", lost)).contains("non local key");
-            assertThat(client.ask("CLUSTER", "COUNTKEYSINSLOT", lost)).isEqualTo("(integer) 0");
+        try (LiveServer node = LiveServer.Kind.GRANARY.startOwningAllSlots(); Connection client = Connection.raw(node)) {
+            assertThat(client.cli("EVAL", ANY_SLOT + TRANSFER, "0", "{a}to", "{b}from", lost)).contains("non local key");
+            assertThat(client.cli("CLUSTER", "COUNTKEYSINSLOT", lost)).isEqualTo("(integer) 0");
         }
     }
 }

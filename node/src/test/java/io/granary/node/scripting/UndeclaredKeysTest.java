@@ -3,8 +3,8 @@ package io.granary.node.scripting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.LiveServer;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -16,24 +16,24 @@ class UndeclaredKeysTest {
     private static final String BUSY = "A key that the script has not declared is in use by another script";
 
     private LiveServer node;
-    private Wire holder;
-    private Wire client;
+    private Connection holder;
+    private Connection client;
 
     @BeforeEach
     void holdTheOtherSlot() {
         node = LiveServer.Kind.GRANARY.start("--cluster-enabled", "yes", "--busy-reply-threshold", "20");
-        holder = Wire.to(node);
-        client = Wire.to(node);
-        client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
-        await().until(() -> client.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+        holder = Connection.raw(node);
+        client = Connection.raw(node);
+        client.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+        await().until(() -> client.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
         holder.request("EVAL", "while true do end", "1", "{held}");
-        await().until(() -> client.ask("GET", "{held}").startsWith("(error) BUSY"));
+        await().until(() -> client.cli("GET", "{held}").startsWith("(error) BUSY"));
     }
 
     @AfterEach
     void close() {
         if (node != null) {
-            client.ask("SCRIPT", "KILL");
+            client.cli("SCRIPT", "KILL");
             client.close();
             holder.close();
             node.close();
@@ -42,7 +42,7 @@ class UndeclaredKeysTest {
 
     @Test
     void aScriptThatHasNotWrittenMayBeRepeated() {
-        assertThat(client.ask("EVAL", FLAGS + "return redis.call('GET', '{held}')", "1", "list"))
+        assertThat(client.cli("EVAL", FLAGS + "return redis.call('GET', '{held}')", "1", "list"))
                 .startsWith("(error) TRYAGAIN " + BUSY);
     }
 
@@ -50,7 +50,7 @@ class UndeclaredKeysTest {
     @Test
     void aScriptThatHasWrittenGetsAnErrorThatNoClientRepeats() {
         String script = FLAGS + "redis.call('RPUSH', KEYS[1], 'x') return redis.call('GET', '{held}')";
-        assertThat(client.ask("EVAL", script, "1", "list")).startsWith("(error) ERR " + BUSY);
-        assertThat(client.ask("LLEN", "list")).isEqualTo("(integer) 1");
+        assertThat(client.cli("EVAL", script, "1", "list")).startsWith("(error) ERR " + BUSY);
+        assertThat(client.cli("LLEN", "list")).isEqualTo("(integer) 1");
     }
 }

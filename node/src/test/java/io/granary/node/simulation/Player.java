@@ -1,6 +1,6 @@
 package io.granary.node.simulation;
 
-import io.granary.node.conformance.Patience;
+import io.granary.node.kit.GenerousWaits;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -64,7 +64,7 @@ public final class Player {
         PrintStream outcomes = System.out;
         System.setOut(new PrintStream(new Notes(), true, StandardCharsets.UTF_8));
         System.setErr(System.out);
-        new Patience().beforeAll(null);
+        new GenerousWaits().beforeAll(null);
         Socket.setSocketImplFactory(BlockingSocket::new);
         ServerSocket.setSocketFactory(BlockingSocket::new);
         Thread.ofPlatform().daemon().name("watchdog").start(Player::watch);

@@ -3,7 +3,7 @@ package io.granary.node.slotmigration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -15,7 +15,7 @@ import io.granary.node.process.Shutdown;
 import io.granary.node.process.StartFailure;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.SlotSet;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -3,11 +3,11 @@ package io.granary.node.standalone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.embedded.ShortNodeTimeout;
+import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
@@ -50,8 +50,8 @@ class MoreStandaloneServersTest {
     void empty() {
         for (int port : ports) {
             await().atMost(PATIENCE).ignoreExceptionsInstanceOf(UncheckedIOException.class).until(() -> {
-                try (Wire client = Wire.to(port)) {
-                    return client.ask("FLUSHALL").equals("OK");
+                try (Connection client = Connection.raw(port)) {
+                    return client.cli("FLUSHALL").equals("OK");
                 }
             });
         }
@@ -59,36 +59,36 @@ class MoreStandaloneServersTest {
 
     @Test
     void keysClientsAndChannelsAreApart() {
-        try (Wire first = Wire.to(ports.get(0)); Wire second = Wire.to(ports.get(1));
-                Wire node = Wire.to(owner(HOME_OF_SECOND).port())) {
-            assertThat(first.ask("MSET", "a", "1", "b", "1")).isEqualTo("OK");
-            assertThat(second.ask("SET", "a", "2")).isEqualTo("OK");
-            assertThat(second.ask("SELECT", "15")).isEqualTo("OK");
-            assertThat(second.ask("SELECT", "16")).isEqualTo("(error) ERR DB index is out of range");
-            assertThat(second.ask("SET", "c", "3")).isEqualTo("OK");
-            assertThat(second.ask("KEYS", "*")).isEqualTo("1) \"c\"");
-            assertThat(second.ask("RANDOMKEY")).isEqualTo("\"c\"");
-            assertThat(second.ask("SWAPDB", "0", "15")).isEqualTo("OK");
-            assertThat(second.ask("GET", "a")).isEqualTo("\"2\"");
-            assertThat(second.ask("COPY", "a", "a2", "DB", "3")).isEqualTo("(integer) 1");
-            assertThat(second.ask("EVAL", "redis.call('SELECT', 3) return redis.call('KEYS', '*')", "0")).isEqualTo("1) \"a2\"");
-            assertThat(second.ask("INFO", "keyspace")).contains("db0:keys=1", "db3:keys=1", "db15:keys=1");
-            assertThat(first.ask("GET", "a")).isEqualTo("\"1\"");
-            assertThat(first.ask("INFO", "keyspace")).contains("db0:keys=2").doesNotContain("db3", "db15");
+        try (Connection first = Connection.raw(ports.get(0)); Connection second = Connection.raw(ports.get(1));
+                Connection node = Connection.raw(owner(HOME_OF_SECOND).port())) {
+            assertThat(first.cli("MSET", "a", "1", "b", "1")).isEqualTo("OK");
+            assertThat(second.cli("SET", "a", "2")).isEqualTo("OK");
+            assertThat(second.cli("SELECT", "15")).isEqualTo("OK");
+            assertThat(second.cli("SELECT", "16")).isEqualTo("(error) ERR DB index is out of range");
+            assertThat(second.cli("SET", "c", "3")).isEqualTo("OK");
+            assertThat(second.cli("KEYS", "*")).isEqualTo("1) \"c\"");
+            assertThat(second.cli("RANDOMKEY")).isEqualTo("\"c\"");
+            assertThat(second.cli("SWAPDB", "0", "15")).isEqualTo("OK");
+            assertThat(second.cli("GET", "a")).isEqualTo("\"2\"");
+            assertThat(second.cli("COPY", "a", "a2", "DB", "3")).isEqualTo("(integer) 1");
+            assertThat(second.cli("EVAL", "redis.call('SELECT', 3) return redis.call('KEYS', '*')", "0")).isEqualTo("1) \"a2\"");
+            assertThat(second.cli("INFO", "keyspace")).contains("db0:keys=1", "db3:keys=1", "db15:keys=1");
+            assertThat(first.cli("GET", "a")).isEqualTo("\"1\"");
+            assertThat(first.cli("INFO", "keyspace")).contains("db0:keys=2").doesNotContain("db3", "db15");
 
-            assertThat(second.ask("CLIENT", "LIST").lines().filter(line -> line.contains("id="))).hasSize(1);
-            assertThat(first.ask("SUBSCRIBE", "news")).contains("news");
-            assertThat(second.ask("PUBLISH", "news", "hello")).isEqualTo("(integer) 0");
+            assertThat(second.cli("CLIENT", "LIST").lines().filter(line -> line.contains("id="))).hasSize(1);
+            assertThat(first.cli("SUBSCRIBE", "news")).contains("news");
+            assertThat(second.cli("PUBLISH", "news", "hello")).isEqualTo("(integer) 0");
 
-            assertThat(node.ask("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(HOME_OF_SECOND))).isEqualTo("(integer) 3");
-            assertThat(node.ask("INFO", "standalone")).contains("standalone_served:0").containsPattern("standalone2:port=\\d+,tls_port=0,served=1,keys=3,clients=1,");
-            assertThat(node.ask("CLUSTER", "SETSLOT", Integer.toString(HOME_OF_SECOND), "MIGRATING", owner(0).id().hex()))
+            assertThat(node.cli("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(HOME_OF_SECOND))).isEqualTo("(integer) 3");
+            assertThat(node.cli("INFO", "standalone")).contains("standalone_served:0").containsPattern("standalone2:port=\\d+,tls_port=0,served=1,keys=3,clients=1,");
+            assertThat(node.cli("CLUSTER", "SETSLOT", Integer.toString(HOME_OF_SECOND), "MIGRATING", owner(0).id().hex()))
                     .contains("Slot 8193 has keys of the standalone server");
-            assertThat(second.ask("FLUSHALL")).isEqualTo("OK");
-            assertThat(second.ask("DBSIZE")).isEqualTo("(integer) 0");
+            assertThat(second.cli("FLUSHALL")).isEqualTo("OK");
+            assertThat(second.cli("DBSIZE")).isEqualTo("(integer) 0");
         }
-        try (Wire first = Wire.to(ports.get(0))) {
-            assertThat(first.ask("DBSIZE")).isEqualTo("(integer) 2");
+        try (Connection first = Connection.raw(ports.get(0))) {
+            assertThat(first.cli("DBSIZE")).isEqualTo("(integer) 2");
         }
     }
 
@@ -98,12 +98,13 @@ class MoreStandaloneServersTest {
         int port = NodePorts.next();
         int other = NodePorts.next();
         try (EmbeddedCluster one = EmbeddedCluster.start(1, "--standalone-port", port + " " + other, "--busy-reply-threshold", "1");
-                Wire first = Wire.to(port); Wire second = Wire.to(other); Wire node = Wire.to(one.node(0).port())) {
-            assertThat(second.ask("SET", "k", "v")).isEqualTo("OK");
+                Connection first = Connection.raw(port); Connection second = Connection.raw(other);
+                Connection node = Connection.raw(one.node(0).port())) {
+            assertThat(second.cli("SET", "k", "v")).isEqualTo("OK");
             first.request("EVAL", "redis.call('GET', 'k') while true do end", "0");
-            await().atMost(PATIENCE).until(() -> node.ask("GET", NAME_IN_SLOT_0).startsWith("(error) BUSY"));
-            assertThat(second.ask("GET", "k")).isEqualTo("\"v\"");
-            assertThat(node.ask("SCRIPT", "KILL")).isEqualTo("OK");
+            await().atMost(PATIENCE).until(() -> node.cli("GET", NAME_IN_SLOT_0).startsWith("(error) BUSY"));
+            assertThat(second.cli("GET", "k")).isEqualTo("\"v\"");
+            assertThat(node.cli("SCRIPT", "KILL")).isEqualTo("OK");
         }
     }
 
@@ -112,25 +113,26 @@ class MoreStandaloneServersTest {
     void aServerMovesWithoutTheOther() {
         EmbeddedNode former = owner(HOME_OF_SECOND);
         EmbeddedNode target = owner(0);
-        try (Wire first = Wire.to(ports.get(0)); Wire second = Wire.to(ports.get(1)); Wire operator = Wire.to(former.port())) {
-            first.ask("SET", "k", "first");
+        try (Connection first = Connection.raw(ports.get(0)); Connection second = Connection.raw(ports.get(1));
+                Connection operator = Connection.raw(former.port())) {
+            first.cli("SET", "k", "first");
             fill(second);
-            second.ask("SELECT", "7");
+            second.cli("SELECT", "7");
             move(operator, target);
-            assertThat(second.ask("GET", "k")).isEqualTo("\"second7\"");
-            assertThat(second.ask("DBSIZE")).isEqualTo("(integer) 2");
-            assertThat(first.ask("GET", "k")).isEqualTo("\"first\"");
-            await().atMost(PATIENCE).until(() -> operator.ask("CLUSTER", "COUNTKEYSINSLOT", "8193").equals("(integer) 0"));
-            try (Wire back = Wire.to(target.port())) {
-                assertThat(back.ask("CLUSTER", "COUNTKEYSINSLOT", "8193")).isEqualTo("(integer) 32");
+            assertThat(second.cli("GET", "k")).isEqualTo("\"second7\"");
+            assertThat(second.cli("DBSIZE")).isEqualTo("(integer) 2");
+            assertThat(first.cli("GET", "k")).isEqualTo("\"first\"");
+            await().atMost(PATIENCE).until(() -> operator.cli("CLUSTER", "COUNTKEYSINSLOT", "8193").equals("(integer) 0"));
+            try (Connection back = Connection.raw(target.port())) {
+                assertThat(back.cli("CLUSTER", "COUNTKEYSINSLOT", "8193")).isEqualTo("(integer) 32");
                 move(back, former);
             }
-            assertThat(second.ask("GET", "k")).isEqualTo("\"second7\"");
+            assertThat(second.cli("GET", "k")).isEqualTo("\"second7\"");
         }
     }
 
-    private void move(Wire source, EmbeddedNode to) {
-        assertThat(source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "8193", "8193", "NODE", to.id().hex())).isEqualTo("OK");
+    private void move(Connection source, EmbeddedNode to) {
+        assertThat(source.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "8193", "8193", "NODE", to.id().hex())).isEqualTo("OK");
         await().atMost(PATIENCE).until(() -> cluster.nodes().stream()
                 .allMatch(node -> node.view().owner(HOME_OF_SECOND).id().equals(to.id())));
     }
@@ -139,13 +141,13 @@ class MoreStandaloneServersTest {
     @Test
     void filesAndReplicasHaveTheKeysOfAllServers() {
         EmbeddedNode owner = owner(HOME_OF_SECOND);
-        try (Wire second = Wire.to(ports.get(1)); Wire operator = Wire.to(owner.port())) {
+        try (Connection second = Connection.raw(ports.get(1)); Connection operator = Connection.raw(owner.port())) {
             fill(second);
-            operator.ask("BGREWRITEAOF");
-            await().atMost(PATIENCE).until(() -> operator.ask("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
-            second.ask("SELECT", "3");
-            second.ask("SET", "late", "1");
-            assertThat(second.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
+            operator.cli("BGREWRITEAOF");
+            await().atMost(PATIENCE).until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+            second.cli("SELECT", "3");
+            second.cli("SET", "late", "1");
+            assertThat(second.cli("WAIT", "1", "0")).isEqualTo("(integer) 1");
         }
         try (var _ = new ShortNodeTimeout(cluster)) {
             owner.stop();
@@ -155,27 +157,27 @@ class MoreStandaloneServersTest {
         cluster.awaitOk();
         requireFilled(StandalonePorts.openAll(owner, 2).getLast());
         await().atMost(PATIENCE).until(() -> {
-            try (Wire replica = Wire.to(owner.port())) {
-                return replica.ask("CLUSTER", "COUNTKEYSINSLOT", "8193").equals("(integer) 33");
+            try (Connection replica = Connection.raw(owner.port())) {
+                return replica.cli("CLUSTER", "COUNTKEYSINSLOT", "8193").equals("(integer) 33");
             }
         });
     }
 
-    private static void fill(Wire client) {
+    private static void fill(Connection client) {
         for (int i = 0; i < 16; i++) {
-            client.ask("SELECT", Integer.toString(i));
-            client.ask("SET", "k", "second" + i);
-            client.ask("RPUSH", "list", "a", "b");
+            client.cli("SELECT", Integer.toString(i));
+            client.cli("SET", "k", "second" + i);
+            client.cli("RPUSH", "list", "a", "b");
         }
     }
 
     private static void requireFilled(int port) {
         await().atMost(PATIENCE).ignoreExceptionsInstanceOf(UncheckedIOException.class).untilAsserted(() -> {
-            try (Wire client = Wire.to(port)) {
+            try (Connection client = Connection.raw(port)) {
                 for (int i = 0; i < 16; i++) {
-                    client.ask("SELECT", Integer.toString(i));
-                    assertThat(client.ask("GET", "k")).isEqualTo("\"second" + i + "\"");
-                    assertThat(client.ask("DBSIZE")).isEqualTo(i == 3 ? "(integer) 3" : "(integer) 2");
+                    client.cli("SELECT", Integer.toString(i));
+                    assertThat(client.cli("GET", "k")).isEqualTo("\"second" + i + "\"");
+                    assertThat(client.cli("DBSIZE")).isEqualTo(i == 3 ? "(integer) 3" : "(integer) 2");
                 }
             }
         });

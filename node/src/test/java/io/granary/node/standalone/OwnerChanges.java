@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeView;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.ShortNodeTimeout;
+import io.granary.slots.kit.Connection;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -24,7 +24,7 @@ public record OwnerChanges(EmbeddedCluster cluster) {
 
     /** The number of clients that the owner serves. */
     int standaloneClients() {
-        try (Wire operator = Wire.to(owner().port())) {
+        try (Connection operator = Connection.raw(owner().port())) {
             return Integer.parseInt(operator.request("INFO", "standalone").frame().text().lines()
                     .filter(line -> line.startsWith("standalone_clients:")).findFirst().orElseThrow().split(":")[1].strip());
         }
@@ -42,8 +42,8 @@ public record OwnerChanges(EmbeddedCluster cluster) {
 
     /** Moves the slot to this primary. */
     public void move(EmbeddedNode to) {
-        try (Wire operator = Wire.to(owner().port())) {
-            assertThat(operator.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", to.id().hex())).isEqualTo("OK");
+        try (Connection operator = Connection.raw(owner().port())) {
+            assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", to.id().hex())).isEqualTo("OK");
         }
         awaitOwner(to);
     }
@@ -51,8 +51,8 @@ public record OwnerChanges(EmbeddedCluster cluster) {
     /** Lets a replica of the owner take over, as an operator orders it. */
     public void failOver() {
         EmbeddedNode to = syncedReplica();
-        try (Wire operator = Wire.to(to.port())) {
-            assertThat(operator.ask("CLUSTER", "FAILOVER")).isEqualTo("OK");
+        try (Connection operator = Connection.raw(to.port())) {
+            assertThat(operator.cli("CLUSTER", "FAILOVER")).isEqualTo("OK");
         }
         awaitOwner(to);
     }

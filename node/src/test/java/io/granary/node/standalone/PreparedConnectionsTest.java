@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.TestNode;
 import io.granary.node.network.PeerNetwork;
+import io.granary.slots.kit.Connection;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
@@ -44,23 +44,23 @@ class PreparedConnectionsTest {
     void theEventLoopHasTimeForOtherWork() throws IOException {
         try (TestNode owner = TestNode.start("--cluster-enabled", "yes");
                 TestNode entrance = TestNode.startBehind(this::opening, "--cluster-enabled", "yes");
-                Wire toOwner = Wire.to(owner.port()); Wire toEntrance = Wire.to(entrance.port())) {
-            assertThat(toOwner.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383")).isEqualTo("OK");
-            assertThat(toOwner.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(entrance.port()))).isEqualTo("OK");
-            await().atMost(PATIENCE).until(() -> toEntrance.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+                Connection toOwner = Connection.raw(owner.port()); Connection toEntrance = Connection.raw(entrance.port())) {
+            assertThat(toOwner.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383")).isEqualTo("OK");
+            assertThat(toOwner.cli("CLUSTER", "MEET", "127.0.0.1", Integer.toString(entrance.port()))).isEqualTo("OK");
+            await().atMost(PATIENCE).until(() -> toEntrance.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
 
             refuses.set(true);
-            assertThat(toEntrance.ask("CONFIG", "SET", "cluster-node-timeout", "1000")).isEqualTo("OK");
+            assertThat(toEntrance.cli("CONFIG", "SET", "cluster-node-timeout", "1000")).isEqualTo("OK");
             int port = NodePorts.next();
-            assertThat(toEntrance.ask("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
+            assertThat(toEntrance.cli("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
             try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
                 client.setSoTimeout((int) PATIENCE.toMillis());
                 assertThat(client.getInputStream().read()).as("the end of the connection").isEqualTo(-1);
             }
             refuses.set(false);
-            assertThat(toEntrance.ask("CONFIG", "SET", "cluster-node-timeout", "15000")).isEqualTo("OK");
-            try (Wire client = Wire.to(port)) {
-                assertThat(client.ask("SET", "key", "value")).isEqualTo("OK");
+            assertThat(toEntrance.cli("CONFIG", "SET", "cluster-node-timeout", "15000")).isEqualTo("OK");
+            try (Connection client = Connection.raw(port)) {
+                assertThat(client.cli("SET", "key", "value")).isEqualTo("OK");
             }
         }
     }
@@ -110,23 +110,23 @@ class PreparedConnectionsTest {
         LosingOwner network = new LosingOwner();
         try (TestNode owner = TestNode.start("--cluster-enabled", "yes");
                 TestNode entrance = TestNode.startBehind(network, "--cluster-enabled", "yes");
-                Wire toOwner = Wire.to(owner.port()); Wire toEntrance = Wire.to(entrance.port())) {
-            assertThat(toOwner.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383")).isEqualTo("OK");
-            assertThat(toOwner.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(entrance.port()))).isEqualTo("OK");
-            await().atMost(PATIENCE).until(() -> toEntrance.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
+                Connection toOwner = Connection.raw(owner.port()); Connection toEntrance = Connection.raw(entrance.port())) {
+            assertThat(toOwner.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383")).isEqualTo("OK");
+            assertThat(toOwner.cli("CLUSTER", "MEET", "127.0.0.1", Integer.toString(entrance.port()))).isEqualTo("OK");
+            await().atMost(PATIENCE).until(() -> toEntrance.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
             int port = NodePorts.next();
-            assertThat(toEntrance.ask("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
+            assertThat(toEntrance.cli("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
             await().atMost(PATIENCE).until(() -> network.prepared.get() > 1);
-            try (Wire client = Wire.to(port)) {
-                assertThat(client.ask("SET", "key", "value")).isEqualTo("OK");
+            try (Connection client = Connection.raw(port)) {
+                assertThat(client.cli("SET", "key", "value")).isEqualTo("OK");
             }
 
             network.loses.set(true);
-            try (Wire client = Wire.to(port)) {
+            try (Connection client = Connection.raw(port)) {
                 if (reply != null) {
-                    assertThat(client.ask(request.split(" "))).isEqualTo(reply);
+                    assertThat(client.cli(request.split(" "))).isEqualTo(reply);
                 } else {
-                    assertThatThrownBy(() -> client.ask(request.split(" "))).as("the request may have run").isInstanceOf(Exception.class);
+                    assertThatThrownBy(() -> client.cli(request.split(" "))).as("the request may have run").isInstanceOf(Exception.class);
                 }
             }
         }

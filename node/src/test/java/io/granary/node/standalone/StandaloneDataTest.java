@@ -3,13 +3,12 @@ package io.granary.node.standalone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.simulation.Simulated;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.tier.Programs;
-import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.SampleValues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,35 +34,35 @@ class StandaloneDataTest {
 
     /** Writes a string, a large list and a hash with an expiring field into each database, and a key of the cluster between them. */
     private static void fill(int port, int clusterPort) {
-        try (Wire client = Wire.to(port); Wire node = Wire.to(clusterPort)) {
+        try (Connection client = Connection.raw(port); Connection node = Connection.raw(clusterPort)) {
             for (int i = 0; i < DATABASES; i++) {
-                client.ask("SELECT", Integer.toString(i));
-                assertThat(client.ask("SET", "name", "db" + i)).isEqualTo("OK");
-                assertThat(client.ask("EVAL", "for i = 1, 5000 do redis.call('RPUSH', KEYS[1], 'element ' .. i) end", "1", "list"))
+                client.cli("SELECT", Integer.toString(i));
+                assertThat(client.cli("SET", "name", "db" + i)).isEqualTo("OK");
+                assertThat(client.cli("EVAL", "for i = 1, 5000 do redis.call('RPUSH', KEYS[1], 'element ' .. i) end", "1", "list"))
                         .isEqualTo("(nil)");
-                client.ask("HSET", "hash", "f", "v");
-                client.ask("HPEXPIRE", "hash", "1000000", "FIELDS", "1", "f");
-                assertThat(node.ask("SET", "{06S}" + i, "cluster")).isEqualTo("OK");
+                client.cli("HSET", "hash", "f", "v");
+                client.cli("HPEXPIRE", "hash", "1000000", "FIELDS", "1", "f");
+                assertThat(node.cli("SET", "{06S}" + i, "cluster")).isEqualTo("OK");
             }
         }
     }
 
     private static void requireAll(int port) {
-        try (Wire client = Wire.to(port)) {
+        try (Connection client = Connection.raw(port)) {
             for (int i = 0; i < DATABASES; i++) {
-                assertThat(client.ask("SELECT", Integer.toString(i))).isEqualTo("OK");
-                assertThat(client.ask("DBSIZE")).isEqualTo("(integer) 3");
-                assertThat(client.ask("GET", "name")).isEqualTo("\"db" + i + "\"");
-                assertThat(client.ask("LLEN", "list")).isEqualTo("(integer) 5000");
-                assertThat(client.ask("HPTTL", "hash", "FIELDS", "1", "f")).contains("(integer) 9");
+                assertThat(client.cli("SELECT", Integer.toString(i))).isEqualTo("OK");
+                assertThat(client.cli("DBSIZE")).isEqualTo("(integer) 3");
+                assertThat(client.cli("GET", "name")).isEqualTo("\"db" + i + "\"");
+                assertThat(client.cli("LLEN", "list")).isEqualTo("(integer) 5000");
+                assertThat(client.cli("HPTTL", "hash", "FIELDS", "1", "f")).contains("(integer) 9");
             }
         }
     }
 
     private static void save(EmbeddedNode node, String appendOnly) {
         if (appendOnly.equals("no")) {
-            try (Wire operator = Wire.to(node.port())) {
-                await().atMost(PATIENCE).until(() -> operator.ask("SAVE").equals("OK"));
+            try (Connection operator = Connection.raw(node.port())) {
+                await().atMost(PATIENCE).until(() -> operator.cli("SAVE").equals("OK"));
             }
         }
     }
@@ -81,12 +80,12 @@ class StandaloneDataTest {
             cluster.awaitOk();
             int port = StandalonePorts.open(node);
             requireAll(port);
-            try (Wire operator = Wire.to(node.port()); Wire client = Wire.to(port)) {
-                operator.ask("BGREWRITEAOF");
-                client.ask("SELECT", "7");
-                client.ask("SET", "late", "1");
-                client.ask("DEL", "late");
-                await().atMost(PATIENCE).until(() -> operator.ask("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+            try (Connection operator = Connection.raw(node.port()); Connection client = Connection.raw(port)) {
+                operator.cli("BGREWRITEAOF");
+                client.cli("SELECT", "7");
+                client.cli("SET", "late", "1");
+                client.cli("DEL", "late");
+                await().atMost(PATIENCE).until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
             }
             save(node, appendOnly);
             node.stop();
@@ -103,8 +102,8 @@ class StandaloneDataTest {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0")) {
             int port = StandalonePorts.open(cluster.node(1));
             List<Map<String, String>> expected = new ArrayList<>();
-            try (Connection client = Connection.to(port); Wire node = Wire.to(cluster.node(0).port())) {
-                assertThat(node.ask("SET", "{06S}", "cluster")).isEqualTo("OK");
+            try (Connection client = Connection.to(port); Connection node = Connection.raw(cluster.node(0).port())) {
+                assertThat(node.cli("SET", "{06S}", "cluster")).isEqualTo("OK");
                 for (String database : List.of("0", "15")) {
                     client.ask("SELECT", database);
                     SampleValues.fill(client, database);
@@ -133,12 +132,13 @@ class StandaloneDataTest {
     @Test
     void aFlushOfAllDatabasesIsSavedAtOnce() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, "--appendonly", "no", "--save", "3600 1")) {
-            try (Wire client = Wire.to(StandalonePorts.open(cluster.node(0))); Wire operator = Wire.to(cluster.node(0).port())) {
-                client.ask("SET", "k", "v");
-                await().atMost(PATIENCE).until(() -> operator.ask("SAVE").equals("OK"));
-                assertThat(operator.ask("INFO", "persistence")).contains("rdb_changes_since_last_save:0");
-                client.ask("FLUSHALL");
-                await().atMost(PATIENCE).until(() -> operator.ask("INFO", "persistence").contains("rdb_saves:2"));
+            try (Connection client = Connection.raw(StandalonePorts.open(cluster.node(0)));
+                    Connection operator = Connection.raw(cluster.node(0).port())) {
+                client.cli("SET", "k", "v");
+                await().atMost(PATIENCE).until(() -> operator.cli("SAVE").equals("OK"));
+                assertThat(operator.cli("INFO", "persistence")).contains("rdb_changes_since_last_save:0");
+                client.cli("FLUSHALL");
+                await().atMost(PATIENCE).until(() -> operator.cli("INFO", "persistence").contains("rdb_saves:2"));
             }
         }
     }
@@ -149,11 +149,11 @@ class StandaloneDataTest {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             int port = StandalonePorts.open(cluster.node(1));
             fill(port, cluster.node(0).port());
-            try (Wire client = Wire.to(port)) {
-                assertThat(client.ask("SET", "last", "1")).isEqualTo("OK");
-                assertThat(client.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
-                assertThat(client.ask("DEL", "last")).isEqualTo("(integer) 1");
-                assertThat(client.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
+            try (Connection client = Connection.raw(port)) {
+                assertThat(client.cli("SET", "last", "1")).isEqualTo("OK");
+                assertThat(client.cli("WAIT", "1", "0")).isEqualTo("(integer) 1");
+                assertThat(client.cli("DEL", "last")).isEqualTo("(integer) 1");
+                assertThat(client.cli("WAIT", "1", "0")).isEqualTo("(integer) 1");
                 cluster.node(0).stop();
                 assertThat(client.rest()).isEmpty();
                 await().until(() -> cluster.node(3).view().isMine(0));
@@ -171,22 +171,22 @@ class StandaloneDataTest {
             AtomicBoolean writing = new AtomicBoolean(true);
             AtomicInteger written = new AtomicInteger();
             Thread writer = Thread.ofVirtual().start(() -> write(port, writing, written));
-            try (Wire operator = Wire.to(cluster.node(0).port())) {
-                assertThat(operator.ask("CLUSTER", "SETSLOT", "0", "MIGRATING", cluster.node(1).id().hex()))
+            try (Connection operator = Connection.raw(cluster.node(0).port())) {
+                assertThat(operator.cli("CLUSTER", "SETSLOT", "0", "MIGRATING", cluster.node(1).id().hex()))
                         .contains("CLUSTER MIGRATESLOTS");
-                assertThat(operator.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", cluster.node(1).id().hex()))
+                assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", cluster.node(1).id().hex()))
                         .isEqualTo("OK");
                 await().atMost(PATIENCE).until(() -> cluster.node(0).view().owner(0).id().equals(cluster.node(1).id()));
-                await().atMost(PATIENCE).until(() -> operator.ask("CLUSTER", "COUNTKEYSINSLOT", "0").equals("(integer) 0"));
+                await().atMost(PATIENCE).until(() -> operator.cli("CLUSTER", "COUNTKEYSINSLOT", "0").equals("(integer) 0"));
             }
             int before = written.get();
             await().atMost(PATIENCE).until(() -> written.get() > before + 100);
             writing.set(false);
             writer.join();
-            try (Wire client = Wire.to(port)) {
-                client.ask("SELECT", "5");
-                assertThat(client.ask("LLEN", "written")).isEqualTo("(integer) " + written.get());
-                client.ask("DEL", "written");
+            try (Connection client = Connection.raw(port)) {
+                client.cli("SELECT", "5");
+                assertThat(client.cli("LLEN", "written")).isEqualTo("(integer) " + written.get());
+                client.cli("DEL", "written");
             }
             requireAll(port);
         }
@@ -197,12 +197,12 @@ class StandaloneDataTest {
     void aClientThatWasConnectedCannotWriteWhileAToolMovesTheSlot() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2)) {
             int port = StandalonePorts.open(cluster.node(0));
-            try (Wire client = Wire.to(port); Wire operator = Wire.to(cluster.node(0).port())) {
-                assertThat(client.ask("PING")).isEqualTo("PONG");
-                assertThat(operator.ask("CLUSTER", "SETSLOT", "0", "MIGRATING", cluster.node(1).id().hex())).isEqualTo("OK");
+            try (Connection client = Connection.raw(port); Connection operator = Connection.raw(cluster.node(0).port())) {
+                assertThat(client.cli("PING")).isEqualTo("PONG");
+                assertThat(operator.cli("CLUSTER", "SETSLOT", "0", "MIGRATING", cluster.node(1).id().hex())).isEqualTo("OK");
                 client.request("SET", "lost", "1");
                 assertThat(client.rest()).isEmpty();
-                assertThat(operator.ask("CLUSTER", "COUNTKEYSINSLOT", "0")).isEqualTo("(integer) 0");
+                assertThat(operator.cli("CLUSTER", "COUNTKEYSINSLOT", "0")).isEqualTo("(integer) 0");
             }
         }
     }
@@ -212,15 +212,15 @@ class StandaloneDataTest {
     void aClientThatReadsNothingIsDisconnectedWhenTheOwnerChanges() {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--cluster-node-timeout", "2000")) {
             EmbeddedNode node = cluster.node(1);
-            try (Wire client = Wire.to(StandalonePorts.open(node)); Wire operator = Wire.to(node.port());
-                    Wire owner = Wire.to(cluster.node(0).port())) {
-                assertThat(client.ask("SET", "long", "x".repeat(5_000_000))).isEqualTo("OK");
+            try (Connection client = Connection.raw(StandalonePorts.open(node)); Connection operator = Connection.raw(node.port());
+                    Connection owner = Connection.raw(cluster.node(0).port())) {
+                assertThat(client.cli("SET", "long", "x".repeat(5_000_000))).isEqualTo("OK");
                 for (int i = 0; i < 20; i++) {
                     client.request("GET", "long");
                 }
-                assertThat(operator.ask("INFO", "standalone")).contains("standalone_joins:1");
-                assertThat(owner.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", node.id().hex())).isEqualTo("OK");
-                await().atMost(PATIENCE).until(() -> operator.ask("INFO", "standalone").contains("standalone_joins:0"));
+                assertThat(operator.cli("INFO", "standalone")).contains("standalone_joins:1");
+                assertThat(owner.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", node.id().hex())).isEqualTo("OK");
+                await().atMost(PATIENCE).until(() -> operator.cli("INFO", "standalone").contains("standalone_joins:0"));
             }
         }
     }
@@ -229,14 +229,14 @@ class StandaloneDataTest {
     private static void write(int port, AtomicBoolean writing, AtomicInteger written) {
         int done = 0;
         while (writing.get()) {
-            try (Wire client = Wire.to(port)) {
-                client.ask("SELECT", "5");
-                String length = client.ask("LLEN", "written");
+            try (Connection client = Connection.raw(port)) {
+                client.cli("SELECT", "5");
+                String length = client.cli("LLEN", "written");
                 assertThat(length).isIn("(integer) " + done, "(integer) " + (done + 1));
                 done = Integer.parseInt(length.substring("(integer) ".length()));
                 written.set(done);
                 while (writing.get()) {
-                    assertThat(client.ask("RPUSH", "written", Integer.toString(done))).isEqualTo("(integer) " + (done + 1));
+                    assertThat(client.cli("RPUSH", "written", Integer.toString(done))).isEqualTo("(integer) " + (done + 1));
                     done++;
                     written.set(done);
                 }

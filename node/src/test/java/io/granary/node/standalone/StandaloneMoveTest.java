@@ -3,9 +3,9 @@ package io.granary.node.standalone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -70,7 +70,7 @@ class StandaloneMoveTest {
     /** The client has the replies to the requests of its open transaction. It must not get them again if writes wait at the new owner. */
     @Test
     void eachReplyBelongsToItsRequestWhileWritesWaitAtTheNewOwner() {
-        executeBehindAPause(operators -> operators.forEach(operator -> assertThat(operator.ask("CLIENT", "UNPAUSE")).isEqualTo("OK")));
+        executeBehindAPause(operators -> operators.forEach(operator -> assertThat(operator.cli("CLIENT", "UNPAUSE")).isEqualTo("OK")));
     }
 
     /** The requests that wait at the second owner run at the third one. */
@@ -80,35 +80,35 @@ class StandaloneMoveTest {
     }
 
     /** @param goOn lets the transactions run that wait at the new owner */
-    private void executeBehindAPause(Consumer<List<Wire>> goOn) {
+    private void executeBehindAPause(Consumer<List<Connection>> goOn) {
         EmbeddedNode before = changes.owner();
-        List<Wire> clients = ports.stream().map(Wire::to).toList();
-        List<Wire> operators = cluster.nodes().stream().filter(node -> node != before).map(node -> Wire.to(node.port())).toList();
+        List<Connection> clients = ports.stream().map(Connection::raw).toList();
+        List<Connection> operators = cluster.nodes().stream().filter(node -> node != before).map(node -> Connection.raw(node.port())).toList();
         try {
-            for (Wire client : clients) {
-                assertThat(client.ask("MULTI")).isEqualTo("OK");
-                assertThat(client.ask("SET", "a", "1")).isEqualTo("QUEUED");
-                assertThat(client.ask("SPUBLISH", "b", "2")).isEqualTo("QUEUED");
+            for (Connection client : clients) {
+                assertThat(client.cli("MULTI")).isEqualTo("OK");
+                assertThat(client.cli("SET", "a", "1")).isEqualTo("QUEUED");
+                assertThat(client.cli("SPUBLISH", "b", "2")).isEqualTo("QUEUED");
             }
-            operators.forEach(operator -> assertThat(operator.ask("CLIENT", "PAUSE", "60000", "WRITE")).isEqualTo("OK"));
+            operators.forEach(operator -> assertThat(operator.cli("CLIENT", "PAUSE", "60000", "WRITE")).isEqualTo("OK"));
             changes.failOver();
             clients.forEach(client -> client.request("EXEC").request("ECHO", "next"));
-            try (Wire late = Wire.to(ports.getFirst())) {
+            try (Connection late = Connection.raw(ports.getFirst())) {
                 // the new owner serves clients
-                assertThat(late.ask("ECHO", "late")).isEqualTo("\"late\"");
+                assertThat(late.cli("ECHO", "late")).isEqualTo("\"late\"");
             }
             // and has the others, whose EXEC waits
             await().atMost(PATIENCE).until(() -> changes.standaloneClients() >= clients.size());
             goOn.accept(operators);
-            for (Wire client : clients) {
+            for (Connection client : clients) {
                 assertThat(client.reply()).isEqualTo("1) OK\n2) (integer) 0");
                 assertThat(client.reply()).isEqualTo("\"next\"");
-                assertThat(client.ask("ECHO", "last")).isEqualTo("\"last\"");
+                assertThat(client.cli("ECHO", "last")).isEqualTo("\"last\"");
             }
         } finally {
-            operators.forEach(operator -> operator.ask("CLIENT", "UNPAUSE"));
-            operators.forEach(Wire::close);
-            clients.forEach(Wire::close);
+            operators.forEach(operator -> operator.cli("CLIENT", "UNPAUSE"));
+            operators.forEach(Connection::close);
+            clients.forEach(Connection::close);
         }
     }
 
@@ -128,9 +128,9 @@ class StandaloneMoveTest {
                     written.add(count);
                     writers.add(CompletableFuture.runAsync(() -> write(port, busy, count), threads));
                 }
-                try (Wire producer = Wire.to(ports.getFirst())) {
-                    producer.ask("DEL", "log");
-                    producer.ask("XADD", "log", "1-1", "before", "1");
+                try (Connection producer = Connection.raw(ports.getFirst())) {
+                    producer.cli("DEL", "log");
+                    producer.cli("XADD", "log", "1-1", "before", "1");
                 }
                 stories.forEach(Story::begin);
                 awaitBlocked(4 * ports.size());
@@ -147,12 +147,12 @@ class StandaloneMoveTest {
                     writer.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
                 }
                 awaitBlocked(4 * ports.size());
-                try (Wire producer = Wire.to(ports.getFirst())) {
+                try (Connection producer = Connection.raw(ports.getFirst())) {
                     for (int port : ports) {
-                        assertThat(producer.ask("RPUSH", "jobs" + port, "job")).isEqualTo("(integer) 1");
+                        assertThat(producer.cli("RPUSH", "jobs" + port, "job")).isEqualTo("(integer) 1");
                     }
-                    producer.ask("XADD", "log", "2-1", "after", "2");
-                    assertThat(producer.ask("PUBLISH", "news", "good")).isEqualTo("(integer) " + ports.size());
+                    producer.cli("XADD", "log", "2-1", "after", "2");
+                    assertThat(producer.cli("PUBLISH", "news", "good")).isEqualTo("(integer) " + ports.size());
                 }
                 stories.forEach(Story::end);
             } finally {
@@ -165,19 +165,19 @@ class StandaloneMoveTest {
     /** While the subscribers are on their way, nobody publishes: neither at the old owner nor at the new one. */
     @Test
     void eachSubscriberGetsEachMessageDuringAFailover() throws Exception {
-        List<Wire> subscribers = new ArrayList<>();
+        List<Connection> subscribers = new ArrayList<>();
         AtomicBoolean busy = new AtomicBoolean(true);
         AtomicInteger published = new AtomicInteger();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (int i = 0; i < SUBSCRIBERS; i++) {
-                subscribers.add(Wire.to(ports.get(i % ports.size())));
+                subscribers.add(Connection.raw(ports.get(i % ports.size())));
                 subscribers.getLast().request("SUBSCRIBE", "ticks");
             }
-            subscribers.forEach(Wire::reply);
+            subscribers.forEach(Connection::reply);
             CompletableFuture<Void> publisher = CompletableFuture.runAsync(() -> {
-                try (Wire client = Wire.to(ports.getFirst())) {
+                try (Connection client = Connection.raw(ports.getFirst())) {
                     while (busy.get()) {
-                        assertThat(client.ask("PUBLISH", "ticks", "tick")).isEqualTo("(integer) " + SUBSCRIBERS);
+                        assertThat(client.cli("PUBLISH", "ticks", "tick")).isEqualTo("(integer) " + SUBSCRIBERS);
                         published.incrementAndGet();
                     }
                 }
@@ -195,15 +195,15 @@ class StandaloneMoveTest {
             }
             publisher.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         } finally {
-            subscribers.forEach(Wire::close);
+            subscribers.forEach(Connection::close);
         }
     }
 
     /** Each process has another order of the elements. */
     @Test
     void aScanThatGoesOnAtTheNewOwnerMissesNothing() {
-        try (Wire client = Wire.to(ports.getFirst())) {
-            client.ask("SELECT", "9");
+        try (Connection client = Connection.raw(ports.getFirst())) {
+            client.cli("SELECT", "9");
             for (int i = 0; i < SCANNED; i++) {
                 client.request("SET", "k" + i, "").request("HSET", "hash", "k" + i, "").request("SADD", "set", "k" + i)
                         .request("ZADD", "sorted", "0", "k" + i);
@@ -225,17 +225,17 @@ class StandaloneMoveTest {
                 assertThat(seen.get(i)).as(scans.get(i).getFirst())
                         .containsAll(IntStream.range(0, SCANNED).mapToObj(number -> "k" + number).toList());
             }
-            client.ask("FLUSHDB");
+            client.cli("FLUSHDB");
         }
     }
 
     /** Continues a scan until it ends or has seen so many elements. Returns the next cursor. */
-    private static String scan(Wire client, List<String> command, String from, Set<String> seen, int enough) {
+    private static String scan(Connection client, List<String> command, String from, Set<String> seen, int enough) {
         String cursor = from;
         do {
             List<String> words = new ArrayList<>(command);
             words.addAll(List.of(cursor, "COUNT", "50"));
-            String reply = client.ask(words.toArray(String[]::new));
+            String reply = client.cli(words.toArray(String[]::new));
             List<String> texts = Pattern.compile("\"([^\"]*)\"").matcher(reply).results().map(match -> match.group(1)).toList();
             cursor = texts.getFirst();
             seen.addAll(texts.subList(1, texts.size()));
@@ -246,35 +246,35 @@ class StandaloneMoveTest {
     private enum Kind { BLOCKED, TIMED, READER, TRANSACTION, WATCHING, SUBSCRIBER, CALLER, SKIPPING, SILENT }
 
     /** A client that begins something before the change of the owner, and ends it afterwards. */
-    private record Story(Kind kind, int port, Wire client) {
+    private record Story(Kind kind, int port, Connection client) {
 
         Story(Kind kind, int port) {
-            this(kind, port, Wire.to(port));
+            this(kind, port, Connection.raw(port));
         }
 
         void begin() {
             String own = "own" + port;
             switch (kind) {
                 case BLOCKED -> {
-                    client.ask("CLIENT", "SETNAME", "worker");
+                    client.cli("CLIENT", "SETNAME", "worker");
                     client.request("BLPOP", "none", "jobs" + port, "0");
                 }
                 case TIMED -> client.request("BRPOP", "never", "1000");
                 case READER -> client.request("XREAD", "BLOCK", "0", "STREAMS", "log", "$");
                 case TRANSACTION -> {
-                    client.ask("SELECT", "3");
-                    client.ask("DEL", own);
-                    assertThat(client.ask("MULTI")).isEqualTo("OK");
-                    assertThat(client.ask("INCR", own)).isEqualTo("QUEUED");
+                    client.cli("SELECT", "3");
+                    client.cli("DEL", own);
+                    assertThat(client.cli("MULTI")).isEqualTo("OK");
+                    assertThat(client.cli("INCR", own)).isEqualTo("QUEUED");
                 }
-                case WATCHING -> assertThat(client.ask("WATCH", own)).isEqualTo("OK");
+                case WATCHING -> assertThat(client.cli("WATCH", own)).isEqualTo("OK");
                 case CALLER -> {
-                    client.ask("CLIENT", "SETNAME", client.ask("CLIENT", "ID").replaceAll("\\D", ""));
-                    assertThat(client.ask("EVAL", script("first"), "0")).isEqualTo("\"first" + port + "\"");
-                    assertThat(client.ask("SCRIPT", "LOAD", script("second"))).hasSize(42);
+                    client.cli("CLIENT", "SETNAME", client.cli("CLIENT", "ID").replaceAll("\\D", ""));
+                    assertThat(client.cli("EVAL", script("first"), "0")).isEqualTo("\"first" + port + "\"");
+                    assertThat(client.cli("SCRIPT", "LOAD", script("second"))).hasSize(42);
                 }
                 case SKIPPING -> {
-                    client.ask("PING");
+                    client.cli("PING");
                     client.request("CLIENT", "REPLY", "SKIP");
                 }
                 case SILENT -> {
@@ -282,8 +282,8 @@ class StandaloneMoveTest {
                     client.request("BLPOP", "silent" + port, "0");
                 }
                 case SUBSCRIBER -> {
-                    client.ask("SUBSCRIBE", "news");
-                    client.ask("PSUBSCRIBE", "other.*");
+                    client.cli("SUBSCRIBE", "news");
+                    client.cli("PSUBSCRIBE", "other.*");
                 }
             }
         }
@@ -293,48 +293,48 @@ class StandaloneMoveTest {
             switch (kind) {
                 case BLOCKED -> {
                     assertThat(client.reply()).isEqualTo("1) \"jobs" + port + "\"\n2) \"job\"");
-                    assertThat(client.ask("CLIENT", "INFO")).contains(" name=worker ", "addr=" + client.localAddress());
+                    assertThat(client.cli("CLIENT", "INFO")).contains(" name=worker ", "addr=" + client.localAddress());
                 }
                 case TIMED -> {
                     // the client still waits, so its node must not have answered
                 }
                 case READER -> assertThat(client.reply()).contains("2-1", "after").doesNotContain("1-1");
                 case TRANSACTION -> {
-                    assertThat(client.ask("INCR", own)).isEqualTo("QUEUED");
-                    assertThat(client.ask("EXEC")).isEqualTo("1) (integer) 1\n2) (integer) 2");
-                    assertThat(client.ask("CLIENT", "INFO")).contains(" db=3 ");
+                    assertThat(client.cli("INCR", own)).isEqualTo("QUEUED");
+                    assertThat(client.cli("EXEC")).isEqualTo("1) (integer) 1\n2) (integer) 2");
+                    assertThat(client.cli("CLIENT", "INFO")).contains(" db=3 ");
                 }
                 case WATCHING -> {
                     // nobody saw the key between the two owners, so EXEC runs nothing, and the client tries again
                     for (String result : List.of("(nil)", "1) OK")) {
-                        assertThat(client.ask("MULTI")).isEqualTo("OK");
-                        assertThat(client.ask("SET", own, "1")).isEqualTo("QUEUED");
-                        assertThat(client.ask("EXEC")).isEqualTo(result);
+                        assertThat(client.cli("MULTI")).isEqualTo("OK");
+                        assertThat(client.cli("SET", own, "1")).isEqualTo("QUEUED");
+                        assertThat(client.cli("EXEC")).isEqualTo(result);
                     }
                 }
                 case CALLER -> {
-                    String id = client.ask("CLIENT", "GETNAME").replace("\"", "");
-                    assertThat(client.ask("CLIENT", "ID")).isEqualTo("(integer) " + id);
-                    assertThat(client.ask("CLIENT", "LIST", "ID", id)).contains("addr=" + client.localAddress());
+                    String id = client.cli("CLIENT", "GETNAME").replace("\"", "");
+                    assertThat(client.cli("CLIENT", "ID")).isEqualTo("(integer) " + id);
+                    assertThat(client.cli("CLIENT", "LIST", "ID", id)).contains("addr=" + client.localAddress());
                     // job queues send a script once for each connection, and do not expect NOSCRIPT inside MULTI
-                    client.ask("MULTI");
-                    client.ask("EVALSHA", sha1(script("first")), "0");
-                    client.ask("EVALSHA", sha1(script("second")), "0");
-                    assertThat(client.ask("EXEC")).isEqualTo("1) \"first" + port + "\"\n2) \"second" + port + "\"");
+                    client.cli("MULTI");
+                    client.cli("EVALSHA", sha1(script("first")), "0");
+                    client.cli("EVALSHA", sha1(script("second")), "0");
+                    assertThat(client.cli("EXEC")).isEqualTo("1) \"first" + port + "\"\n2) \"second" + port + "\"");
                 }
                 case SKIPPING -> {
                     client.request("ECHO", "without a reply");
-                    assertThat(client.ask("ECHO", "with a reply")).isEqualTo("\"with a reply\"");
+                    assertThat(client.cli("ECHO", "with a reply")).isEqualTo("\"with a reply\"");
                 }
                 case SILENT -> {
-                    try (Wire producer = Wire.to(port)) {
-                        assertThat(producer.ask("RPUSH", "silent" + port, "job")).isEqualTo("(integer) 1");
+                    try (Connection producer = Connection.raw(port)) {
+                        assertThat(producer.cli("RPUSH", "silent" + port, "job")).isEqualTo("(integer) 1");
                     }
-                    assertThat(client.ask("ECHO", "with a reply")).isEqualTo("\"with a reply\"");
+                    assertThat(client.cli("ECHO", "with a reply")).isEqualTo("\"with a reply\"");
                 }
                 case SUBSCRIBER -> {
                     assertThat(client.reply()).isEqualTo("1) \"message\"\n2) \"news\"\n3) \"good\"");
-                    assertThat(client.ask("UNSUBSCRIBE")).isEqualTo("1) \"unsubscribe\"\n2) \"news\"\n3) (integer) 1");
+                    assertThat(client.cli("UNSUBSCRIBE")).isEqualTo("1) \"unsubscribe\"\n2) \"news\"\n3) (integer) 1");
                 }
             }
         }
@@ -359,18 +359,18 @@ class StandaloneMoveTest {
 
     private void awaitBlocked(int count) {
         await().atMost(PATIENCE).ignoreExceptionsInstanceOf(UncheckedIOException.class).untilAsserted(() -> {
-            try (Wire client = Wire.to(ports.getFirst())) {
-                assertThat(client.ask("INFO", "clients")).contains("blocked_clients:" + count + "\\r");
+            try (Connection client = Connection.raw(ports.getFirst())) {
+                assertThat(client.cli("INFO", "clients")).contains("blocked_clients:" + count + "\\r");
             }
         });
     }
 
     /** Counts up with pipelines, whose last request arrives in parts, and with transactions. Each reply shows whether every request has run once. */
     private static void write(int port, AtomicBoolean busy, AtomicInteger count) {
-        try (Wire client = Wire.to(port)) {
+        try (Connection client = Connection.raw(port)) {
             String key = "written" + port;
-            client.ask("SELECT", "7");
-            client.ask("DEL", key);
+            client.cli("SELECT", "7");
+            client.cli("DEL", key);
             while (busy.get()) {
                 int done = count.get();
                 client.request("INCR", key).request("INCR", key).send("*2\r\n$4\r\nIN");

@@ -3,8 +3,8 @@ package io.granary.node.standalone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -46,89 +46,90 @@ class StandalonePortTest {
 
     @BeforeEach
     void empty() {
-        try (Wire client = Wire.to(elsewhere)) {
-            assertThat(client.ask("FLUSHALL")).isEqualTo("OK");
+        try (Connection client = Connection.raw(elsewhere)) {
+            assertThat(client.cli("FLUSHALL")).isEqualTo("OK");
         }
     }
 
     @Test
     void bothNodesShowOneServerWithoutClusterMode() {
-        try (Wire one = Wire.to(atOwner); Wire other = Wire.to(elsewhere)) {
-            assertThat(one.ask("SELECT", "15")).isEqualTo("OK");
-            assertThat(other.ask("SELECT", "15")).isEqualTo("OK");
-            assertThat(one.ask("MSET", "a", "1", "b", "2")).isEqualTo("OK");
-            assertThat(other.ask("MGET", "a", "b")).isEqualTo("1) \"1\"\n2) \"2\"");
-            assertThat(other.ask("SELECT", "16")).isEqualTo("(error) ERR DB index is out of range");
-            for (Wire client : List.of(one, other)) {
-                assertThat(client.ask("INFO")).contains("redis_mode:standalone", "cluster_enabled:0", "role:master", "db15:keys=2");
-                assertThat(client.ask("CLUSTER", "INFO")).isEqualTo(NO_CLUSTER);
-                assertThat(client.ask("READONLY")).isEqualTo(NO_CLUSTER);
+        try (Connection one = Connection.raw(atOwner); Connection other = Connection.raw(elsewhere)) {
+            assertThat(one.cli("SELECT", "15")).isEqualTo("OK");
+            assertThat(other.cli("SELECT", "15")).isEqualTo("OK");
+            assertThat(one.cli("MSET", "a", "1", "b", "2")).isEqualTo("OK");
+            assertThat(other.cli("MGET", "a", "b")).isEqualTo("1) \"1\"\n2) \"2\"");
+            assertThat(other.cli("SELECT", "16")).isEqualTo("(error) ERR DB index is out of range");
+            for (Connection client : List.of(one, other)) {
+                assertThat(client.cli("INFO")).contains("redis_mode:standalone", "cluster_enabled:0", "role:master", "db15:keys=2");
+                assertThat(client.cli("CLUSTER", "INFO")).isEqualTo(NO_CLUSTER);
+                assertThat(client.cli("READONLY")).isEqualTo(NO_CLUSTER);
                 String id = cluster.node(1).id().hex();
-                assertThat(client.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", id)).isEqualTo(NO_CLUSTER);
-                assertThat(client.ask("CLUSTER", "GETSLOTMIGRATIONS")).isEqualTo(NO_CLUSTER);
-                assertThat(client.ask("CLUSTER", "CANCELSLOTMIGRATIONS")).isEqualTo(NO_CLUSTER);
-                assertThat(client.ask("CLUSTER", "SYNCSLOTS", "FINISH")).isEqualTo(NO_CLUSTER);
+                assertThat(client.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", id)).isEqualTo(NO_CLUSTER);
+                assertThat(client.cli("CLUSTER", "GETSLOTMIGRATIONS")).isEqualTo(NO_CLUSTER);
+                assertThat(client.cli("CLUSTER", "CANCELSLOTMIGRATIONS")).isEqualTo(NO_CLUSTER);
+                assertThat(client.cli("CLUSTER", "SYNCSLOTS", "FINISH")).isEqualTo(NO_CLUSTER);
             }
         }
     }
 
     @Test
     void theKeysOfTheClusterAndOfTheServerAreApart() {
-        try (Wire server = Wire.to(elsewhere); Wire node = Wire.to(cluster.node(0).port())) {
+        try (Connection server = Connection.raw(elsewhere); Connection node = Connection.raw(cluster.node(0).port())) {
             // {06S} lies in slot 0
-            assertThat(node.ask("SET", "{06S}k", "cluster")).isEqualTo("OK");
-            assertThat(server.ask("SET", "{06S}k", "server")).isEqualTo("OK");
-            assertThat(node.ask("GET", "{06S}k")).isEqualTo("\"cluster\"");
-            assertThat(server.ask("DBSIZE")).isEqualTo("(integer) 1");
-            assertThat(node.ask("CLUSTER", "COUNTKEYSINSLOT", "0")).isEqualTo("(integer) 2");
+            assertThat(node.cli("SET", "{06S}k", "cluster")).isEqualTo("OK");
+            assertThat(server.cli("SET", "{06S}k", "server")).isEqualTo("OK");
+            assertThat(node.cli("GET", "{06S}k")).isEqualTo("\"cluster\"");
+            assertThat(server.cli("DBSIZE")).isEqualTo("(integer) 1");
+            assertThat(node.cli("CLUSTER", "COUNTKEYSINSLOT", "0")).isEqualTo("(integer) 2");
 
-            assertThat(server.ask("FLUSHALL")).isEqualTo("OK");
-            assertThat(node.ask("GET", "{06S}k")).isEqualTo("\"cluster\"");
-            assertThat(server.ask("SET", "k", "server")).isEqualTo("OK");
-            assertThat(node.ask("FLUSHALL")).isEqualTo("OK");
-            assertThat(server.ask("GET", "k")).isEqualTo("\"server\"");
-            assertThat(node.ask("INFO", "keyspace")).doesNotContain("db0", "db1");
+            assertThat(server.cli("FLUSHALL")).isEqualTo("OK");
+            assertThat(node.cli("GET", "{06S}k")).isEqualTo("\"cluster\"");
+            assertThat(server.cli("SET", "k", "server")).isEqualTo("OK");
+            assertThat(node.cli("FLUSHALL")).isEqualTo("OK");
+            assertThat(server.cli("GET", "k")).isEqualTo("\"server\"");
+            assertThat(node.cli("INFO", "keyspace")).doesNotContain("db0", "db1");
         }
     }
 
     @Test
     void transactionsAndScriptsUseAnyKeysOfAnyDatabase() {
-        try (Wire client = Wire.to(elsewhere)) {
+        try (Connection client = Connection.raw(elsewhere)) {
             client.send("*1\r\n$5\r\nMULTI\r\n").request("SET", "a", "1").request("SELECT", "3").request("SET", "b", "2")
                     .request("DBSIZE").request("EXEC");
             for (int i = 0; i < 5; i++) {
                 client.reply();
             }
             assertThat(client.reply()).isEqualTo("1) OK\n2) OK\n3) OK\n4) (integer) 1");
-            assertThat(client.ask("EVAL", "redis.call('SET', ARGV[1], 1) redis.call('SELECT', 0) return redis.call('KEYS', '*')",
+            assertThat(client.cli("EVAL", "redis.call('SET', ARGV[1], 1) redis.call('SELECT', 0) return redis.call('KEYS', '*')",
                     "0", "x")).isEqualTo("1) \"a\"");
-            assertThat(client.ask("SWAPDB", "0", "3")).isEqualTo("OK");
-            assertThat(client.ask("MGET", "a", "b", "x")).isEqualTo("1) \"1\"\n2) (nil)\n3) (nil)");
-            assertThat(client.ask("MOVE", "a", "9")).isEqualTo("(integer) 1");
+            assertThat(client.cli("SWAPDB", "0", "3")).isEqualTo("OK");
+            assertThat(client.cli("MGET", "a", "b", "x")).isEqualTo("1) \"1\"\n2) (nil)\n3) (nil)");
+            assertThat(client.cli("MOVE", "a", "9")).isEqualTo("(integer) 1");
         }
     }
 
     @Test
     void aBlockedClientGetsWhatAClientOfAnotherNodePushes() {
-        try (Wire worker = Wire.to(elsewhere); Wire producer = Wire.to(atOwner)) {
+        try (Connection worker = Connection.raw(elsewhere); Connection producer = Connection.raw(atOwner)) {
             worker.request("BRPOP", "q1", "q2", "0");
-            await().until(() -> producer.ask("INFO", "clients").contains("blocked_clients:1"));
-            assertThat(producer.ask("LPUSH", "q2", "job")).isEqualTo("(integer) 1");
+            await().until(() -> producer.cli("INFO", "clients").contains("blocked_clients:1"));
+            assertThat(producer.cli("LPUSH", "q2", "job")).isEqualTo("(integer) 1");
             assertThat(worker.reply()).isEqualTo("1) \"q2\"\n2) \"job\"");
         }
     }
 
     @Test
     void channelsBelongToTheServerAlone() {
-        try (Wire subscriber = Wire.to(elsewhere); Wire publisher = Wire.to(atOwner); Wire node = Wire.to(cluster.node(0).port())) {
-            subscriber.ask("SUBSCRIBE", "news", "__keyevent@3__:set");
+        try (Connection subscriber = Connection.raw(elsewhere); Connection publisher = Connection.raw(atOwner);
+                Connection node = Connection.raw(cluster.node(0).port())) {
+            subscriber.cli("SUBSCRIBE", "news", "__keyevent@3__:set");
             subscriber.reply();
-            assertThat(node.ask("PUBLISH", "news", "no")).isEqualTo("(integer) 0");
-            assertThat(publisher.ask("PUBSUB", "NUMSUB", "news")).isEqualTo("1) \"news\"\n2) (integer) 1");
-            assertThat(publisher.ask("PUBLISH", "news", "yes")).isEqualTo("(integer) 1");
+            assertThat(node.cli("PUBLISH", "news", "no")).isEqualTo("(integer) 0");
+            assertThat(publisher.cli("PUBSUB", "NUMSUB", "news")).isEqualTo("1) \"news\"\n2) (integer) 1");
+            assertThat(publisher.cli("PUBLISH", "news", "yes")).isEqualTo("(integer) 1");
             assertThat(subscriber.reply()).contains("yes");
-            publisher.ask("SELECT", "3");
-            publisher.ask("SET", "k", "v");
+            publisher.cli("SELECT", "3");
+            publisher.cli("SET", "k", "v");
             assertThat(subscriber.reply()).contains("__keyevent@3__:set", "\"k\"");
         }
     }
@@ -137,11 +138,11 @@ class StandalonePortTest {
     @Test
     void aMessageWaitsForASubscriberThatMayBeOnItsWay() {
         int received = 0;
-        try (Wire publisher = Wire.to(atOwner)) {
+        try (Connection publisher = Connection.raw(atOwner)) {
             for (int i = 0; i < 20; i++) {
-                try (Wire newClient = Wire.to(elsewhere); Wire subscriber = Wire.to(atOwner)) {
-                    newClient.ask("PING");
-                    subscriber.ask("PING");
+                try (Connection newClient = Connection.raw(elsewhere); Connection subscriber = Connection.raw(atOwner)) {
+                    newClient.cli("PING");
+                    subscriber.cli("PING");
                     publisher.request("PUBLISH", "room" + i, "hello").request("PING");
                     subscriber.request("SUBSCRIBE", "room" + i);
                     received += publisher.reply().equals("(integer) 1") ? 1 : 0;
@@ -163,9 +164,10 @@ class StandalonePortTest {
     /** On a busy machine, some subscribers are too late. */
     @Test
     void aMessageWaitsThoughTheLastOneHasWaitedInVain() {
-        try (Wire newClient = Wire.to(elsewhere); Wire subscriber = Wire.to(atOwner); Wire publisher = Wire.to(atOwner)) {
-            newClient.ask("PING");
-            subscriber.ask("PING");
+        try (Connection newClient = Connection.raw(elsewhere); Connection subscriber = Connection.raw(atOwner);
+                Connection publisher = Connection.raw(atOwner)) {
+            newClient.cli("PING");
+            subscriber.cli("PING");
             publisher.request("PUBLISH", "nobody", "hello").request("PUBLISH", "room", "hello");
             assertThat(publisher.reply()).isEqualTo("(integer) 0");
             subscriber.request("SUBSCRIBE", "room");
@@ -177,9 +179,9 @@ class StandalonePortTest {
     @Test
     void aClientFromTheFormerOwnerWaitsForTheSubscriptionsOfTheOthers() {
         String subscription = "SUBSCRIBE ticks\r\n";
-        try (Wire present = Wire.to(atOwner); Wire subscriber = Wire.to(cluster.node(0).port());
-                Wire publisher = Wire.to(cluster.node(0).port())) {
-            present.ask("SUBSCRIBE", "ticks");
+        try (Connection present = Connection.raw(atOwner); Connection subscriber = Connection.raw(cluster.node(0).port());
+                Connection publisher = Connection.raw(cluster.node(0).port())) {
+            present.cli("SUBSCRIBE", "ticks");
             goOn(subscriber, "subscribed=1 answered=" + subscription.length());
             goOn(publisher, "subscribed=0 answered=0");
             publisher.request("PUBLISH", "ticks", "tick");
@@ -195,8 +197,8 @@ class StandalonePortTest {
     void aClientDoesNotOvertakeASubscriberThatStillArrives() {
         String subscription = "SUBSCRIBE ticks\r\n";
         OwnerChanges changes = new OwnerChanges(cluster);
-        try (Wire publisher = Wire.to(cluster.node(0).port())) {
-            try (Wire subscriber = Wire.to(cluster.node(0).port())) {
+        try (Connection publisher = Connection.raw(cluster.node(0).port())) {
+            try (Connection subscriber = Connection.raw(cluster.node(0).port())) {
                 goOn(subscriber, "subscribed=1 answered=" + subscription.length());
                 goOn(publisher, "subscribed=0 answered=0");
                 changes.move(cluster.node(1));
@@ -212,22 +214,22 @@ class StandalonePortTest {
     }
 
     /** Makes a connection that of a client which another node has served, as its next node does. */
-    private static void goOn(Wire client, String state) {
-        assertThat(client.ask("CLUSTER", "STANDALONE", "1", client.localAddress(), "no", "m".repeat(32), "STATE",
+    private static void goOn(Connection client, String state) {
+        assertThat(client.cli("CLUSTER", "STANDALONE", "1", client.localAddress(), "no", "m".repeat(32), "STATE",
                 state + " db=0 user=default auth=1 resp=2")).isEqualTo("OK");
     }
 
     @Test
     @Tag("system")
     void aClientWithoutRepliesDoesNotWaitForSubscribers() {
-        try (Wire newClient = Wire.to(elsewhere); Wire publisher = Wire.to(atOwner)) {
-            newClient.ask("PING");
+        try (Connection newClient = Connection.raw(elsewhere); Connection publisher = Connection.raw(atOwner)) {
+            newClient.cli("PING");
             publisher.request("CLIENT", "REPLY", "OFF");
             long begun = System.nanoTime();
             for (int i = 0; i < 400; i++) {
                 publisher.request("PUBLISH", "nobody", "hello");
             }
-            assertThat(publisher.ask("CLIENT", "REPLY", "ON")).isEqualTo("OK");
+            assertThat(publisher.cli("CLIENT", "REPLY", "ON")).isEqualTo("OK");
             assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(5));
         }
     }
@@ -235,67 +237,68 @@ class StandalonePortTest {
     /** An operator sets the password for connections between nodes before the nodes demand it. */
     @Test
     void aNodeMayLogInToAnOwnerWithoutPassword() {
-        List<Wire> clients = new ArrayList<>();
-        try (Wire operator = Wire.to(cluster.node(1).port())) {
-            assertThat(operator.ask("CONFIG", "SET", "masterauth", "secret")).isEqualTo("OK");
+        List<Connection> clients = new ArrayList<>();
+        try (Connection operator = Connection.raw(cluster.node(1).port())) {
+            assertThat(operator.cli("CONFIG", "SET", "masterauth", "secret")).isEqualTo("OK");
             for (int i = 0; i < 20; i++) {
-                clients.add(Wire.to(elsewhere));
-                assertThat(clients.getLast().ask("PING")).isEqualTo("PONG");
+                clients.add(Connection.raw(elsewhere));
+                assertThat(clients.getLast().cli("PING")).isEqualTo("PONG");
             }
-            assertThat(operator.ask("CONFIG", "SET", "masterauth", "")).isEqualTo("OK");
+            assertThat(operator.cli("CONFIG", "SET", "masterauth", "")).isEqualTo("OK");
         } finally {
-            clients.forEach(Wire::close);
+            clients.forEach(Connection::close);
         }
     }
 
     @Test
     void theServerListsItsOwnClientsWithTheirAddresses() {
-        try (Wire client = Wire.to(elsewhere); Wire node = Wire.to(cluster.node(0).port())) {
-            client.ask("CLIENT", "SETNAME", "worker");
-            assertThat(client.ask("CLIENT", "LIST")).contains("addr=" + client.localAddress(), "name=worker")
+        try (Connection client = Connection.raw(elsewhere); Connection node = Connection.raw(cluster.node(0).port())) {
+            client.cli("CLIENT", "SETNAME", "worker");
+            assertThat(client.cli("CLIENT", "LIST")).contains("addr=" + client.localAddress(), "name=worker")
                     .doesNotContain("addr=" + node.localAddress());
-            assertThat(node.ask("CLIENT", "LIST")).contains("addr=" + node.localAddress()).doesNotContain("name=worker");
+            assertThat(node.cli("CLIENT", "LIST")).contains("addr=" + node.localAddress()).doesNotContain("name=worker");
         }
     }
 
     /** They would affect the whole node. */
     @Test
     void commandsForTheNodeAreRefused() {
-        try (Wire client = Wire.to(elsewhere)) {
+        try (Connection client = Connection.raw(elsewhere)) {
             for (String command : List.of("SHUTDOWN", "REPLICAOF NO ONE", "SLAVEOF NO ONE", "FAILOVER", "SYNC", "PSYNC ? -1",
                     "CLIENT PAUSE 1000", "CLIENT UNPAUSE")) {
-                assertThat(client.ask(command.split(" "))).as(command).startsWith("(error) ERR ").contains("port of the cluster");
+                assertThat(client.cli(command.split(" "))).as(command).startsWith("(error) ERR ").contains("port of the cluster");
             }
-            assertThat(client.ask("PING")).isEqualTo("PONG");
+            assertThat(client.cli("PING")).isEqualTo("PONG");
         }
     }
 
     @Test
     void reportsCountOnlyWhatBelongsToTheServer() {
-        try (Wire client = Wire.to(elsewhere); Wire subscriber = Wire.to(elsewhere); Wire node = Wire.to(cluster.node(0).port())) {
-            client.ask("SELECT", "2");
-            client.ask("SET", "k", "v");
-            subscriber.ask("SUBSCRIBE", "news");
-            assertThat(client.ask("MEMORY", "STATS")).contains("\"db.2\"").doesNotContain("\"db.3\"");
-            assertThat(client.ask("INFO", "stats")).contains("pubsub_channels:1");
-            assertThat(node.ask("INFO", "stats")).contains("pubsub_channels:0");
-            assertThat(client.ask("CLIENT", "LIST", "DB", "2")).contains("addr=" + client.localAddress())
+        try (Connection client = Connection.raw(elsewhere); Connection subscriber = Connection.raw(elsewhere);
+                Connection node = Connection.raw(cluster.node(0).port())) {
+            client.cli("SELECT", "2");
+            client.cli("SET", "k", "v");
+            subscriber.cli("SUBSCRIBE", "news");
+            assertThat(client.cli("MEMORY", "STATS")).contains("\"db.2\"").doesNotContain("\"db.3\"");
+            assertThat(client.cli("INFO", "stats")).contains("pubsub_channels:1");
+            assertThat(node.cli("INFO", "stats")).contains("pubsub_channels:0");
+            assertThat(client.cli("CLIENT", "LIST", "DB", "2")).contains("addr=" + client.localAddress())
                     .doesNotContain("addr=" + subscriber.localAddress());
-            assertThat(client.ask("CLIENT", "LIST", "DB", "16")).isEqualTo("(error) ERR DB number should be between 0 and 15");
-            assertThat(node.ask("CLIENT", "LIST", "DB", "1")).isEqualTo("(error) ERR DB number should be between 0 and 0");
+            assertThat(client.cli("CLIENT", "LIST", "DB", "16")).isEqualTo("(error) ERR DB number should be between 0 and 15");
+            assertThat(node.cli("CLIENT", "LIST", "DB", "1")).isEqualTo("(error) ERR DB number should be between 0 and 0");
         }
     }
 
     @Test
     void aClientThatHasClosedItsSideStillGetsItsReplies() throws IOException {
-        try (Wire owner = Wire.to(cluster.node(0).port())) {
+        try (Connection owner = Connection.raw(cluster.node(0).port())) {
             // so the replies wait for the disk
-            owner.ask("CONFIG", "SET", "appendfsync", "always", "appendonly", "yes");
+            owner.cli("CONFIG", "SET", "appendfsync", "always", "appendonly", "yes");
             for (int i = 0; i < 10; i++) {
                 hasClosedItsSide(atOwner);
                 hasClosedItsSide(elsewhere);
             }
-            owner.ask("CONFIG", "SET", "appendonly", "no");
+            owner.cli("CONFIG", "SET", "appendonly", "no");
         }
     }
 
@@ -310,19 +313,19 @@ class StandalonePortTest {
 
     @Test
     void aClientOfAnotherNodeCountsForMaxclients() {
-        try (Wire operator = Wire.to(cluster.node(1).port())) {
-            await().until(() -> operator.ask("INFO", "standalone").contains("standalone_joins:0"));
+        try (Connection operator = Connection.raw(cluster.node(1).port())) {
+            await().until(() -> operator.cli("INFO", "standalone").contains("standalone_joins:0"));
             int others = Integer.parseInt(operator.request("INFO", "clients").frame().text().lines()
                     .filter(line -> line.startsWith("connected_clients:")).findFirst().orElseThrow().split(":")[1].strip());
-            operator.ask("CONFIG", "SET", "maxclients", Integer.toString(others + 2));
-            try (Wire one = Wire.to(elsewhere); Wire other = Wire.to(elsewhere)) {
-                assertThat(one.ask("PING")).isEqualTo("PONG");
-                assertThat(other.ask("PING")).isEqualTo("PONG");
-                try (Wire refused = Wire.to(elsewhere)) {
+            operator.cli("CONFIG", "SET", "maxclients", Integer.toString(others + 2));
+            try (Connection one = Connection.raw(elsewhere); Connection other = Connection.raw(elsewhere)) {
+                assertThat(one.cli("PING")).isEqualTo("PONG");
+                assertThat(other.cli("PING")).isEqualTo("PONG");
+                try (Connection refused = Connection.raw(elsewhere)) {
                     assertThat(refused.reply()).isEqualTo("(error) ERR max number of clients reached");
                 }
             } finally {
-                operator.ask("CONFIG", "SET", "maxclients", "10000");
+                operator.cli("CONFIG", "SET", "maxclients", "10000");
             }
         }
     }
@@ -330,22 +333,23 @@ class StandalonePortTest {
     /** The flush has only the lock of its own slot, and must not wait for others. */
     @Test
     void aFlushWithTrackingClientsSucceedsDuringALongScriptOfTheCluster() {
-        try (Wire client = Wire.to(atOwner); Wire cached = Wire.to(atOwner); Wire script = Wire.to(cluster.node(0).port());
-                Wire node = Wire.to(cluster.node(0).port())) {
-            client.ask("SET", "k", "1");
-            cached.ask("HELLO", "3");
-            assertThat(cached.ask("CLIENT", "TRACKING", "ON")).isEqualTo("OK");
-            assertThat(cached.ask("GET", "k")).isEqualTo("\"1\"");
-            node.ask("CONFIG", "SET", "busy-reply-threshold", "10");
+        try (Connection client = Connection.raw(atOwner); Connection cached = Connection.raw(atOwner);
+                Connection script = Connection.raw(cluster.node(0).port());
+                Connection node = Connection.raw(cluster.node(0).port())) {
+            client.cli("SET", "k", "1");
+            cached.cli("HELLO", "3");
+            assertThat(cached.cli("CLIENT", "TRACKING", "ON")).isEqualTo("OK");
+            assertThat(cached.cli("GET", "k")).isEqualTo("\"1\"");
+            node.cli("CONFIG", "SET", "busy-reply-threshold", "10");
             // the key lies in slot 5649 of this node, which has another lock than slot 0
             script.request("EVAL", "while true do end", "1", "2");
-            await().until(() -> node.ask("GET", "2").startsWith("(error) BUSY"));
+            await().until(() -> node.cli("GET", "2").startsWith("(error) BUSY"));
             try {
-                assertThat(client.ask("FLUSHALL")).isEqualTo("OK");
-                assertThat(client.ask("FLUSHDB")).isEqualTo("OK");
+                assertThat(client.cli("FLUSHALL")).isEqualTo("OK");
+                assertThat(client.cli("FLUSHDB")).isEqualTo("OK");
             } finally {
-                assertThat(node.ask("SCRIPT", "KILL")).isEqualTo("OK");
-                node.ask("CONFIG", "SET", "busy-reply-threshold", "5000");
+                assertThat(node.cli("SCRIPT", "KILL")).isEqualTo("OK");
+                node.cli("CONFIG", "SET", "busy-reply-threshold", "5000");
             }
             assertThat(cached.reply()).contains("invalidate");
         }
@@ -353,9 +357,9 @@ class StandalonePortTest {
 
     @Test
     void anAnswerLongerThanTheBuffersArrivesWhole() {
-        try (Wire client = Wire.to(elsewhere)) {
+        try (Connection client = Connection.raw(elsewhere)) {
             String value = "x".repeat(5_000_000);
-            assertThat(client.ask("SET", "long", value)).isEqualTo("OK");
+            assertThat(client.cli("SET", "long", value)).isEqualTo("OK");
             for (int i = 0; i < 5; i++) {
                 client.request("GET", "long");
             }

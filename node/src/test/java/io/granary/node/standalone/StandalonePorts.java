@@ -2,9 +2,9 @@ package io.granary.node.standalone;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
+import io.granary.slots.kit.Connection;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -32,11 +32,11 @@ public final class StandalonePorts {
     }
 
     private static List<Integer> open(EmbeddedNode node, String directive, int servers) {
-        try (Wire operator = Wire.to(node.port())) {
+        try (Connection operator = Connection.raw(node.port())) {
             String reply = "";
             for (int i = 0; i < TRIES; i++) {
                 List<Integer> ports = Stream.generate(NodePorts::next).limit(servers).toList();
-                reply = operator.ask("CONFIG", "SET", directive, ports.stream().map(String::valueOf).collect(Collectors.joining(" ")));
+                reply = operator.cli("CONFIG", "SET", directive, ports.stream().map(String::valueOf).collect(Collectors.joining(" ")));
                 if (reply.equals("OK")) {
                     return ports;
                 }

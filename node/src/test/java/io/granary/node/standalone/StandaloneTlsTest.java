@@ -3,9 +3,9 @@ package io.granary.node.standalone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.tls.TestCertificates;
+import io.granary.slots.kit.Connection;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -56,29 +56,29 @@ class StandaloneTlsTest {
 
     @Test
     void aCertificateLogsItsUserIn() throws IOException {
-        try (Wire operator = Wire.to(cluster.node(0).port())) {
-            assertThat(operator.ask("CONFIG", "SET", "tls-auth-clients-user", "cn")).isEqualTo("OK");
-            assertThat(operator.ask("ACL", "SETUSER", "client", "on", "+acl")).isEqualTo("OK");
+        try (Connection operator = Connection.raw(cluster.node(0).port())) {
+            assertThat(operator.cli("CONFIG", "SET", "tls-auth-clients-user", "cn")).isEqualTo("OK");
+            assertThat(operator.cli("ACL", "SETUSER", "client", "on", "+acl")).isEqualTo("OK");
             try (Socket client = connect()) {
                 BufferedReader replies = send(client, "ACL WHOAMI\r\n");
                 assertThat(replies.readLine()).isEqualTo("$6");
                 assertThat(replies.readLine()).isEqualTo("client");
             } finally {
-                operator.ask("CONFIG", "SET", "tls-auth-clients-user", "off");
+                operator.cli("CONFIG", "SET", "tls-auth-clients-user", "off");
             }
         }
     }
 
     @Test
     void aClientThatHasWaitedIsServedWhenItsNodeBecomesTheOwner() throws IOException {
-        try (Wire operator = Wire.to(cluster.node(0).port())) {
-            assertThat(operator.ask("CLUSTER", "DELSLOTS", "0")).isEqualTo("OK");
-            await().until(() -> operator.ask("CLUSTER", "INFO").contains("cluster_state:fail"));
+        try (Connection operator = Connection.raw(cluster.node(0).port())) {
+            assertThat(operator.cli("CLUSTER", "DELSLOTS", "0")).isEqualTo("OK");
+            await().until(() -> operator.cli("CLUSTER", "INFO").contains("cluster_state:fail"));
             try (Socket client = connect()) {
                 String value = "v".repeat(100_000);
                 BufferedReader replies = send(client, "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$100000\r\n" + value + "\r\nSTRLEN k\r\n");
-                await().until(() -> operator.ask("INFO", "standalone").contains("standalone_joins:1"));
-                assertThat(operator.ask("CLUSTER", "ADDSLOTS", "0")).isEqualTo("OK");
+                await().until(() -> operator.cli("INFO", "standalone").contains("standalone_joins:1"));
+                assertThat(operator.cli("CLUSTER", "ADDSLOTS", "0")).isEqualTo("OK");
                 assertThat(replies.readLine()).isEqualTo("+OK");
                 assertThat(replies.readLine()).isEqualTo(":100000");
             }

@@ -1,8 +1,7 @@
 package io.granary.node.standalone;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.transcript.Transcript;
 import java.io.IOException;
 import java.util.List;
@@ -28,8 +27,8 @@ class StandaloneTranscriptTest {
     void start() {
         cluster = EmbeddedCluster.start(2, "--enable-debug-command", "yes");
         port = StandalonePorts.open(cluster.node(1));
-        try (Wire owner = Wire.to(cluster.node(0).port())) {
-            owner.ask("DEBUG", "SET-ACTIVE-EXPIRE", "0");
+        try (Connection owner = Connection.raw(cluster.node(0).port())) {
+            owner.cli("DEBUG", "SET-ACTIVE-EXPIRE", "0");
         }
     }
 

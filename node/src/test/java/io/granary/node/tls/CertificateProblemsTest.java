@@ -5,11 +5,11 @@ import static io.granary.node.problem.Effect.NONE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.Reported;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.Socket;
@@ -88,7 +88,7 @@ class CertificateProblemsTest {
 
     private Frame ask(int node, String... words) {
         try (Socket socket = certificates.context().getSocketFactory().createSocket("127.0.0.1", cluster.node(node).port());
-                Wire wire = Wire.over(socket)) {
+                Connection wire = Connection.over(socket)) {
             return wire.request(words).frame();
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.JedisClients;
 import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.tier.Programs;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisURI;
@@ -85,8 +85,8 @@ final class TlsClientsTest {
     private String set(String... namesAndValues) {
         List<String> words = new ArrayList<>(List.of("CONFIG", "SET"));
         words.addAll(List.of(namesAndValues));
-        try (Wire operator = Wire.to(node)) {
-            return operator.ask(words.toArray(String[]::new));
+        try (Connection operator = Connection.raw(node)) {
+            return operator.cli(words.toArray(String[]::new));
         }
     }
 
@@ -241,11 +241,11 @@ final class TlsClientsTest {
     void anOptionalCertificateWithAnyKeyLogsItsUserIn() {
         certificates.issueWithKey("modern", "ed25519", "ca");
         assertThat(set("tls-auth-clients", "optional", "tls-auth-clients-user", "cn")).isEqualTo("OK");
-        try (Wire operator = Wire.to(node)) {
-            operator.ask("ACL", "SETUSER", "modern", "on", "+acl");
+        try (Connection operator = Connection.raw(node)) {
+            operator.cli("ACL", "SETUSER", "modern", "on", "+acl");
             assertThat(redisCli("--tls", "--cacert", file("ca.crt"), "--cert", file("modern.crt"), "--key", file("modern.key"),
                     "ACL", "WHOAMI")).isEqualTo("modern\n");
-            operator.ask("ACL", "DELUSER", "modern");
+            operator.cli("ACL", "DELUSER", "modern");
         } finally {
             set("tls-auth-clients-user", "off");
         }
@@ -256,13 +256,13 @@ final class TlsClientsTest {
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
     void aResumedSessionLogsItsUserIn(String protocol) throws IOException {
         assertThat(set("tls-protocols", protocol, "tls-auth-clients-user", "cn")).isEqualTo("OK");
-        try (Wire operator = Wire.to(node)) {
-            operator.ask("ACL", "SETUSER", "client", "on", "+acl", "+ping");
+        try (Connection operator = Connection.raw(node)) {
+            operator.cli("ACL", "SETUSER", "client", "on", "+acl", "+ping");
             SSLContext client = certificates.context();
             assertThat(whoami(client)).isEqualTo("client");
             assertThat(resumes(client)).isTrue();
             assertThat(whoami(client)).isEqualTo("client");
-            operator.ask("ACL", "DELUSER", "client");
+            operator.cli("ACL", "DELUSER", "client");
         } finally {
             set("tls-auth-clients-user", "off");
         }
@@ -284,14 +284,14 @@ final class TlsClientsTest {
             "ACL", "WHOAMI"};
         assertThat(redisCli(shown)).isEqualTo("default\n");
         assertThat(set("tls-auth-clients-user", "cn")).isEqualTo("OK");
-        try (Wire operator = Wire.to(node)) {
+        try (Connection operator = Connection.raw(node)) {
             assertThat(redisCli(shown)).isEqualTo("default\n");
-            assertThat(operator.ask("ACL", "LOG")).contains("tls-cert", "client");
-            operator.ask("ACL", "SETUSER", "client", "on", "+acl");
+            assertThat(operator.cli("ACL", "LOG")).contains("tls-cert", "client");
+            operator.cli("ACL", "SETUSER", "client", "on", "+acl");
             assertThat(redisCli(shown)).isEqualTo("client\n");
-            operator.ask("ACL", "SETUSER", "client", "off");
+            operator.cli("ACL", "SETUSER", "client", "off");
             assertThat(redisCli(shown)).isEqualTo("default\n");
-            operator.ask("ACL", "DELUSER", "client");
+            operator.cli("ACL", "DELUSER", "client");
         } finally {
             set("tls-auth-clients-user", "off");
         }
@@ -303,12 +303,12 @@ final class TlsClientsTest {
     void theFirstCommonNameIsTheUser() {
         certificates.issue("double", "/O=shop/CN=till/OU=front/CN=other", "ca");
         assertThat(set("tls-auth-clients-user", "cn")).isEqualTo("OK");
-        try (Wire operator = Wire.to(node)) {
-            operator.ask("ACL", "SETUSER", "till", "on", "+acl");
-            operator.ask("ACL", "SETUSER", "other", "on", "+acl");
+        try (Connection operator = Connection.raw(node)) {
+            operator.cli("ACL", "SETUSER", "till", "on", "+acl");
+            operator.cli("ACL", "SETUSER", "other", "on", "+acl");
             assertThat(redisCli("--tls", "--cacert", file("ca.crt"), "--cert", file("double.crt"), "--key", file("double.key"),
                     "ACL", "WHOAMI")).isEqualTo("till\n");
-            operator.ask("ACL", "DELUSER", "till", "other");
+            operator.cli("ACL", "DELUSER", "till", "other");
         } finally {
             set("tls-auth-clients-user", "off");
         }

@@ -4,11 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeFlag;
-import io.granary.node.cluster.RedisPeer;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.RedisCli;
 import io.granary.slots.Slot;
+import io.granary.slots.kit.RedisServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -47,7 +48,7 @@ final class TlsClusterTest {
     }
 
     private String cli(String... words) {
-        return RedisPeer.cli(Stream.concat(certificates.cliArguments().stream(), Stream.of(words)).toArray(String[]::new)).strip();
+        return RedisCli.run(Stream.concat(certificates.cliArguments().stream(), Stream.of(words)).toArray(String[]::new)).strip();
     }
 
     private String ask(EmbeddedNode node, String... words) {
@@ -159,7 +160,7 @@ final class TlsClusterTest {
         List<String> theirs = directives();
         theirs.addAll(List.of("--port", "0", "--tls-port", Integer.toString(port)));
         try (EmbeddedCluster ours = EmbeddedCluster.unformed(3, directives().toArray(String[]::new));
-                RedisPeer redis = RedisPeer.start(folder, port, theirs)) {
+                RedisServer redis = RedisServer.inCluster(folder, port, theirs.toArray(String[]::new))) {
             await().atMost(PATIENCE).until(() -> cli("-p", Integer.toString(port), "PING").equals("PONG"));
             assertThat(cli("--cluster", "create", ours.node(0).address(), ours.node(1).address(), redis.address(),
                     ours.node(2).address(), "--cluster-yes")).contains("[OK] All 16384 slots covered.");

@@ -2,8 +2,8 @@ package io.granary.node.tracking;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
+import io.granary.slots.kit.Connection;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -13,9 +13,9 @@ final class ForgottenKeysTest {
     /** Redis 8 sends no message here, so that its client keeps a value whose changes it no longer hears of. */
     @Test
     void aClientWithNoloopIsToldWhenItsOwnReadDropsAKey() {
-        try (TestNode node = TestNode.start("--tracking-table-max-keys", "1"); Wire client = Wire.to(node)) {
-            client.ask("HELLO", "3");
-            assertThat(client.ask("CLIENT", "TRACKING", "ON", "NOLOOP")).isEqualTo("OK");
+        try (TestNode node = TestNode.start("--tracking-table-max-keys", "1"); Connection client = Connection.raw(node)) {
+            client.cli("HELLO", "3");
+            assertThat(client.cli("CLIENT", "TRACKING", "ON", "NOLOOP")).isEqualTo("OK");
             client.send("GET a\r\nGET b\r\nPING\r\n");
             assertThat(Stream.generate(client::reply).limit(4)).anyMatch(reply -> reply.contains("invalidate"));
         }

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeId;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
-import io.granary.node.kit.ClusterClient;
+import io.granary.node.kit.RedirectedClient;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
+import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ class GroupsThroughFailoverTest {
     /** As with Redis, the replica may lack an XACK that came so shortly before the failure of its primary. */
     private static final long UNREPLICATED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final List<ClusterClient> clients = new ArrayList<>();
+    private final List<RedirectedClient> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
 
     /** The entries that must be delivered, each with its stream: a replica has them, or they were added when no replica was left. */
@@ -57,8 +57,8 @@ class GroupsThroughFailoverTest {
     private volatile boolean producing = true;
     private volatile boolean failedOver;
 
-    private void start(EmbeddedCluster cluster, Consumer<ClusterClient> work) {
-        ClusterClient client = new ClusterClient(cluster);
+    private void start(EmbeddedCluster cluster, Consumer<RedirectedClient> work) {
+        RedirectedClient client = new RedirectedClient(cluster);
         clients.add(client);
         threads.add(Thread.ofVirtual().start(() -> work.accept(client)));
     }
@@ -73,7 +73,7 @@ class GroupsThroughFailoverTest {
 
     // -- clients
 
-    private void produce(ClusterClient client, int producer) {
+    private void produce(RedirectedClient client, int producer) {
         for (int i = 0; producing; i++) {
             String stream = stream(i + producer);
             String entry = producer + ":" + i;
@@ -88,7 +88,7 @@ class GroupsThroughFailoverTest {
         }
     }
 
-    private void consume(ClusterClient client, int consumer) {
+    private void consume(RedirectedClient client, int consumer) {
         String stream = stream(consumer);
         String name = "consumer:" + consumer;
         while (!client.isClosed()) {
@@ -103,7 +103,7 @@ class GroupsThroughFailoverTest {
         }
     }
 
-    private void acknowledge(ClusterClient client, String stream, Frame entries) {
+    private void acknowledge(RedirectedClient client, String stream, Frame entries) {
         for (Frame entry : entries.items()) {
             Frame reply = client.ask("XACK", stream, "group", entry.items().getFirst().text());
             // Without a reply, the entry may be acknowledged, or it will be delivered again.
@@ -118,7 +118,7 @@ class GroupsThroughFailoverTest {
     }
 
     /** Reads entries without acknowledging them, and then disconnects. */
-    private void die(ClusterClient client) {
+    private void die(RedirectedClient client) {
         while (lost.size() < 20 && !client.isClosed()) {
             Frame read = client.ask("XREADGROUP", "GROUP", "group", "dying", "COUNT", "5", "BLOCK", "50", "STREAMS", stream(0), ">");
             if (read instanceof Frame.Array streams) {
@@ -144,8 +144,8 @@ class GroupsThroughFailoverTest {
         NodeId source = any.view().owner(slot).id();
         NodeId target = running(cluster, source, true).id();
         String text = Integer.toString(slot);
-        try (Wire operator = Wire.to(running(cluster, source, false).port())) {
-            assertThat(operator.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", text, text, "NODE", target.hex())).isEqualTo("OK");
+        try (Connection operator = Connection.raw(running(cluster, source, false).port())) {
+            assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", text, text, "NODE", target.hex())).isEqualTo("OK");
         }
         await().atMost(PATIENCE).until(() -> any.view().owner(slot).id().equals(target));
     }
@@ -154,7 +154,7 @@ class GroupsThroughFailoverTest {
     @Tag("soak")
     void eachEntryIsAcknowledgedOnceOrDeliveredAgain() throws InterruptedException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "3000")) {
-            try (ClusterClient admin = new ClusterClient(cluster)) {
+            try (RedirectedClient admin = new RedirectedClient(cluster)) {
                 for (int i = 0; i < STREAMS; i++) {
                     assertThat(admin.ask("XGROUP", "CREATE", stream(i), "group", "0", "MKSTREAM")).isNotNull();
                 }
@@ -190,7 +190,7 @@ class GroupsThroughFailoverTest {
             await().atMost(PATIENCE).untilAsserted(() -> assertThat(due.keySet()).isSubsetOf(acknowledged.keySet()));
             assertThat(lost).isNotEmpty();
             assertThat(acknowledgedAgain(Set.copyOf(ofVictim), diedNanos, goneNanos)).isEmpty();
-            clients.forEach(ClusterClient::close);
+            clients.forEach(RedirectedClient::close);
             for (Thread thread : threads) {
                 assertThat(thread.join(PATIENCE)).isTrue();
             }

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeId;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.RedirectedClient;
 import io.granary.node.simulation.Simulated;
+import io.granary.resp.Frame;
 import io.granary.slots.Slot;
+import io.granary.slots.kit.Connection;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,7 +40,7 @@ class QueuesThroughFailoverTest {
     /** As with Redis, the replica may lack a push or pop that came so shortly before the failure of its primary. */
     private static final long UNREPLICATED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final List<QueueWorker> clients = new ArrayList<>();
+    private final List<RedirectedClient> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     /** For each element: when the producer got the acknowledgement, when the element was first delivered, and how often. */
     private final Map<String, Long> added = new ConcurrentHashMap<>();
@@ -46,17 +48,26 @@ class QueuesThroughFailoverTest {
     private final Map<String, AtomicInteger> deliveries = new ConcurrentHashMap<>();
     private final AtomicBoolean producing = new AtomicBoolean(true);
 
-    private void start(EmbeddedCluster cluster, Consumer<QueueWorker> work) {
-        QueueWorker client = new QueueWorker(cluster);
+    private void start(EmbeddedCluster cluster, Consumer<RedirectedClient> work) {
+        RedirectedClient client = new RedirectedClient(cluster);
         clients.add(client);
         threads.add(Thread.ofVirtual().start(() -> work.accept(client)));
     }
 
-    private void produce(QueueWorker client, int producer) {
+    private void consume(RedirectedClient client, String queue) {
+        while (!client.isClosed()) {
+            Frame reply = client.ask("BLPOP", queue, "0");
+            if (reply != null) {
+                delivered(reply.items().getLast().text());
+            }
+        }
+    }
+
+    private void produce(RedirectedClient client, int producer) {
         for (int i = 0; producing.get(); i++) {
             int queue = ThreadLocalRandom.current().nextInt(QUEUES);
             String element = queue + ":" + producer + ":" + i;
-            if (client.add("queue:" + queue, element)) {
+            if (client.ask("RPUSH", "queue:" + queue, element) != null) {
                 added.put(element, System.nanoTime());
             }
             LockSupport.parkNanos(REST_NANOS);
@@ -77,8 +88,8 @@ class QueuesThroughFailoverTest {
         int slot = slot(ThreadLocalRandom.current().nextInt(QUEUES));
         EmbeddedNode from = first(cluster, node -> node.view().isMine(slot));
         EmbeddedNode to = first(cluster, node -> node != from && node.view().myself().isPrimary() && from.view().node(node.id()).isPrimary());
-        try (Wire operator = Wire.to(from.port())) {
-            assertThat(operator.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", Integer.toString(slot), Integer.toString(slot),
+        try (Connection operator = Connection.raw(from.port())) {
+            assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", Integer.toString(slot), Integer.toString(slot),
                     "NODE", to.id().hex())).isEqualTo("OK");
         }
         await().atMost(PATIENCE).until(() -> to.view().isMine(slot));
@@ -94,10 +105,10 @@ class QueuesThroughFailoverTest {
     @Tag("soak")
     void elementsAreDeliveredOnce() throws InterruptedException, IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "3000");
-                Closeable _ = () -> clients.forEach(QueueWorker::close)) {
+                Closeable _ = () -> clients.forEach(RedirectedClient::close)) {
             for (int i = 0; i < WORKERS; i++) {
                 String queue = "queue:" + i % QUEUES;
-                start(cluster, client -> client.take(queue, this::delivered));
+                start(cluster, client -> consume(client, queue));
             }
             for (int i = 0; i < PRODUCERS; i++) {
                 int producer = i;
@@ -142,7 +153,7 @@ class QueuesThroughFailoverTest {
                 });
                 assertThat(wrong).as("%d elements", added.size()).isEmpty();
             });
-            clients.forEach(QueueWorker::close);
+            clients.forEach(RedirectedClient::close);
             for (Thread thread : threads) {
                 assertThat(thread.join(PATIENCE)).isTrue();
             }

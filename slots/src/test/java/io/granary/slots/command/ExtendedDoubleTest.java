@@ -3,7 +3,7 @@ package io.granary.slots.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.kit.RedisServer;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

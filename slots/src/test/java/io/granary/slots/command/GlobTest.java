@@ -3,8 +3,8 @@ package io.granary.slots.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
+import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.Seeds;
-import io.granary.slots.transcript.RedisServer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.commands.CommandComparison.Difference;
-import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.kit.RedisServer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;

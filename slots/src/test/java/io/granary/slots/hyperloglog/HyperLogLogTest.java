@@ -2,12 +2,12 @@ package io.granary.slots.hyperloglog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.slots.kit.CommandLine;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.Conversation;
+import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.Seeds;
-import io.granary.slots.transcript.CommandLine;
-import io.granary.slots.transcript.Connection;
-import io.granary.slots.transcript.Conversation;
 import io.granary.slots.transcript.InProcess;
-import io.granary.slots.transcript.RedisServer;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;

@@ -4,6 +4,11 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.CommandLine;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.Conversation;
+import io.granary.slots.kit.NewerServer;
+import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.Seeds;
 import java.util.ArrayList;
 import java.util.List;

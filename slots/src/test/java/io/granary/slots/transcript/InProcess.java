@@ -21,6 +21,8 @@ import io.granary.slots.keyspace.KeyHash;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StandaloneDatabases;
+import io.granary.slots.kit.CommandLine;
+import io.granary.slots.kit.Conversation;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.MemoryOptions;
 import io.granary.slots.memory.NativeMemory;

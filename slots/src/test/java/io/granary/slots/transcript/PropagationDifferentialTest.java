@@ -2,6 +2,9 @@ package io.granary.slots.transcript;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.granary.slots.kit.CommandLine;
+import io.granary.slots.kit.Conversation;
+import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.Seeds;
 import java.util.List;
 import java.util.function.LongFunction;

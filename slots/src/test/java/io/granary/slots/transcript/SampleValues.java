@@ -3,6 +3,8 @@ package io.granary.slots.transcript;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.resp.Frame;
+import io.granary.slots.kit.CommandLine;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -4,6 +4,7 @@ import io.granary.resp.Frame;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.SlotCall;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

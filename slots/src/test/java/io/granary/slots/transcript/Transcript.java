@@ -2,6 +2,8 @@ package io.granary.slots.transcript;
 
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.CommandLine;
+import io.granary.slots.kit.Conversation;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;

@@ -1,5 +1,6 @@
 package io.granary.slots.transcript;
 
+import io.granary.slots.kit.RedisServer;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

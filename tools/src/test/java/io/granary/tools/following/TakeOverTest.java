@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.GenerousWaits;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.client.Address;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Redis 6 it is never sure.
  */
 @Tag("system")
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 class TakeOverTest {
 
     private static final String SCRIPT = "return redis.call('RPUSH', KEYS[1], 'job')";

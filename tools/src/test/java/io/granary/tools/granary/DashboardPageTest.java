@@ -1,12 +1,11 @@
 package io.granary.tools.granary;
 
+import static io.granary.tools.client.OneCall.tell;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
-import io.granary.tools.client.Address;
-import io.granary.tools.client.Connection;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
@@ -64,11 +63,11 @@ class DashboardPageTest {
     @Test
     @Order(2)
     void aKeyAndAValueWithMarkupAreText() throws IOException {
-        ask(cluster.node(0), "CONFIG", "SET", "maxmemory", "1gb");
+        tell(cluster.node(0), "CONFIG", "SET", "maxmemory", "1gb");
         String key = "page:" + MARKUP;
         for (EmbeddedNode node : cluster.nodes().subList(0, 3)) {
             try {
-                ask(node, "HSET", key, MARKUP, MARKUP + "\n& more");
+                tell(node, "HSET", key, MARKUP, MARKUP + "\n& more");
                 break;
             } catch (IOException _) {
                 // another node owns the slot
@@ -127,7 +126,7 @@ class DashboardPageTest {
     @Order(5)
     void aNodeThatRefusesTheDashboardIsNotDown() throws IOException {
         for (EmbeddedNode node : cluster.nodes()) {
-            ask(node, "ACL", "SETUSER", "default", "-info");
+            tell(node, "ACL", "SETUSER", "default", "-info");
         }
         browser.await("#notices", "refuse this tool: NOPERM");
         browser.await("#shards .state", "refuses this tool");
@@ -135,7 +134,7 @@ class DashboardPageTest {
         assertThat(browser.element("#slot-legend").getText()).contains("5,461").doesNotContain("not served");
 
         for (EmbeddedNode node : cluster.nodes()) {
-            ask(node, "ACL", "SETUSER", "default", "+info");
+            tell(node, "ACL", "SETUSER", "default", "+info");
         }
         browser.await("#health", "ok");
     }
@@ -144,11 +143,11 @@ class DashboardPageTest {
     @Order(6)
     void refusedWritesAreShownWithTheirCause() throws IOException {
         EmbeddedNode primary = cluster.node(0);
-        ask(primary, "CONFIG", "SET", "min-replicas-to-write", "2");
+        tell(primary, "CONFIG", "SET", "min-replicas-to-write", "2");
         browser.await("#notices", "Writes are refused for 5,461 slots: " + primary.address());
         browser.await("#shards .state", "refuses writes");
 
-        ask(primary, "CONFIG", "SET", "min-replicas-to-write", "0");
+        tell(primary, "CONFIG", "SET", "min-replicas-to-write", "0");
         browser.await("#health", "ok");
     }
 
@@ -171,11 +170,5 @@ class DashboardPageTest {
 
         browser.await("#notices", "The dashboard does not answer");
         browser.await("#health", "no connection");
-    }
-
-    private static void ask(EmbeddedNode node, Object... words) throws IOException {
-        try (Connection connection = Connection.open(Address.parse(node.address()), 5000)) {
-            connection.call(words);
-        }
     }
 }

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.GenerousWaits;
 import io.granary.slots.Slot;
 import io.granary.slots.tier.EachOldServer;
 import io.granary.tools.client.Address;
@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What {@code follow} finds out about the old server before it copies the first key. */
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 class FollowCheckTest {
 
     private static final int TIMEOUT_MS = 30_000;

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import static io.granary.tools.client.OneCall.tell;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
@@ -155,7 +156,7 @@ class ImportVerbTest {
         int there = 0;
         for (int node = 0; node < 3; node++) {
             try {
-                there += number(ask(node, "GETRANGE", "counter", 0, -1));
+                there += number(tell(cluster.node(node), "GETRANGE", "counter", 0, -1));
             } catch (ErrorReply _) {
                 // it belongs to another node
             }
@@ -183,7 +184,7 @@ class ImportVerbTest {
         assertThat(source.ask("INFO", "keyspace")).doesNotContain("db");
         String stays = "";
         for (int node = 0; node < 3; node++) {
-            stays += ask(node, "INFO", "standalone").lines().filter(line -> line.startsWith("standalone2:")).findFirst().orElse("");
+            stays += tell(cluster.node(node), "INFO", "standalone").lines().filter(line -> line.startsWith("standalone2:")).findFirst().orElse("");
         }
         assertThat(stays).contains("keys=1,");
     }
@@ -192,7 +193,7 @@ class ImportVerbTest {
     @OwnServer
     void aUserWithoutTheRightsImportsNothing() throws IOException {
         for (int node = 0; node < 3; node++) {
-            ask(node, "ACL", "SETUSER", "mover", "on", ">pw", "~*", "+@all", "-time");
+            tell(cluster.node(node), "ACL", "SETUSER", "mover", "on", ">pw", "~*", "+@all", "-time");
         }
         assertThat(Run.expecting(1, "import", any, "--user", "mover", "-a", "pw", "--from", source.address().toString()).err())
                 .contains("NOPERM").doesNotContain("no such database").doesNotContain("server " + source.address());
@@ -225,7 +226,7 @@ class ImportVerbTest {
 
     private void limitMemory(String bytes) throws IOException {
         for (int node = 0; node < 3; node++) {
-            ask(node, "CONFIG", "SET", "maxmemory", bytes);
+            tell(cluster.node(node), "CONFIG", "SET", "maxmemory", bytes);
         }
     }
 
@@ -244,12 +245,12 @@ class ImportVerbTest {
         source.ask("DEL", "queue");
         String file = save();
         String[] command = {"restore", any, file, "--standalone-server", "1"};
-        ask(0, "CONFIG", "SET", "standalone-port", NodePorts.next());
+        tell(cluster.node(0), "CONFIG", "SET", "standalone-port", NodePorts.next());
 
         assertThat(Run.expecting(1, "restore", any, file).err())
                 .contains("1 key is not in the cluster", "key 'job' was refused: the cluster has no database 7");
         assertThat(Run.expecting(0, command).out()).contains("Restored 101 keys from 1 file");
-        assertThat(ask(0, "INFO", "standalone")).contains("standalone_served:1").contains("standalone_keys:101");
+        assertThat(tell(cluster.node(0), "INFO", "standalone")).contains("standalone_served:1").contains("standalone_keys:101");
         assertThat(Run.expecting(1, command).err()).contains("the cluster has 101 keys in this server; --replace");
     }
 
@@ -279,17 +280,17 @@ class ImportVerbTest {
         String library = "#!lua name=%s\nredis.register_function('%s', function() return %d end)";
         source.ask("FUNCTION", "LOAD", library.formatted("own", "one", 1));
         source.ask("FUNCTION", "LOAD", library.formatted("other", "two", 2));
-        ask(0, "FUNCTION", "LOAD", library.formatted("other", "two", 3));
+        tell(cluster.node(0), "FUNCTION", "LOAD", library.formatted("other", "two", 3));
         String from = source.address().toString();
 
         Run run = Run.expecting(0, "import", any, "--from", from, "--json");
 
         assertThat(run.json().get("libraries")).hasSize(1);
         assertThat(run.err()).contains("other is not in the cluster").contains("--replace");
-        assertThat(List.of(ask(0, "FCALL", "one", 0), ask(1, "FCALL", "one", 0), ask(0, "FCALL", "two", 0)))
+        assertThat(List.of(tell(cluster.node(0), "FCALL", "one", 0), tell(cluster.node(1), "FCALL", "one", 0), tell(cluster.node(0), "FCALL", "two", 0)))
                 .containsExactly("1", "1", "3");
         assertThat(Run.expecting(0, "import", any, "--from", from, "--replace").out()).containsPattern("copied: (own other|other own)");
-        assertThat(ask(2, "FCALL", "two", 0)).isEqualTo("2");
+        assertThat(tell(cluster.node(2), "FCALL", "two", 0)).isEqualTo("2");
     }
 
     @Test
@@ -309,7 +310,7 @@ class ImportVerbTest {
             server.call("FT.SYNUPDATE", "books", "g1", "ferry", "boat");
             server.call("FT.SYNUPDATE", "books", "g2", "ford", "boat");
             server.call("FT.DICTADD", "words", "Ruve", "one");
-            ask(0, "CONFIG", "SET", "standalone-port", NodePorts.next());
+            tell(cluster.node(0), "CONFIG", "SET", "standalone-port", NodePorts.next());
             String from = search.node(0).address();
 
             assertThat(Run.expecting(0, "import", any, "--from", from, "--copy", "--standalone-server", "1").out())
@@ -344,25 +345,19 @@ class ImportVerbTest {
         source.ask("PEXPIRE", "key:1", "600000");
         long ends = Long.parseLong(source.ask("PEXPIRETIME", "key:1"));
         for (int i = 0; i < cluster.nodes().size(); i++) {
-            ask(i, "CLIENT", "PAUSE", 1500, "WRITE");
+            tell(cluster.node(i), "CLIENT", "PAUSE", 1500, "WRITE");
         }
         Run.expecting(0, "import", any, "--from", source.address().toString());
         int owner = 0;
-        while (ask(owner, "CLUSTER", "NODES").lines()
+        while (tell(cluster.node(owner), "CLUSTER", "NODES").lines()
                 .noneMatch(line -> line.contains("myself") && owns(line, Slot.of("key:1".getBytes())))) {
             owner++;
         }
-        assertThat(Long.parseLong(ask(owner, "PEXPIRETIME", "key:1"))).isCloseTo(ends, within(500L));
+        assertThat(Long.parseLong(tell(cluster.node(owner), "PEXPIRETIME", "key:1"))).isCloseTo(ends, within(500L));
     }
 
     private static boolean owns(String line, int slot) {
         String[] range = line.substring(line.lastIndexOf(' ') + 1).split("-");
         return Integer.parseInt(range[0]) <= slot && slot <= Integer.parseInt(range[1]);
-    }
-
-    private String ask(int node, Object... words) throws IOException {
-        try (Connection connection = Connection.open(Address.parse(cluster.node(node).address()), TIMEOUT_MS)) {
-            return connection.text(words);
-        }
     }
 }

@@ -1,8 +1,9 @@
 package io.granary.tools.granary;
 
+import static io.granary.tools.client.OneCall.tell;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -86,7 +87,7 @@ class LauncherTest {
             assertThat(up.path("ok").asBoolean()).as(up + Files.readString(errors)).isTrue();
             assertThat(up.path("nodes").get(0).asText()).isEqualTo(first);
             assertThat(up.path("started").asInt()).isEqualTo(6);
-            assertThat(ask(port, "SET", KEY_OF_SLOT_0, "value")).isEqualTo("OK");
+            assertThat(tell(port, "SET", KEY_OF_SLOT_0, "value")).isEqualTo("OK");
             assertThat(printed("status")).contains("The cluster is ok", first);
             assertThat(up.path("promise").path("switch").asText()).isEqualTo("off");
             assertThat(printed("up", "--promise")).contains("promise   linearizable; each write is on two nodes");
@@ -96,15 +97,9 @@ class LauncherTest {
             Address owner = Survey.spreadingFrom(List.of(Address.local(port)), Access.within(TIMEOUT_MS)).primaries().stream()
                     .filter(primary -> primary.slots().contains(0)).findFirst().orElseThrow().address();
             assertThat(owner).as(report + Files.readString(errors)).isNotEqualTo(Address.local(port));
-            assertThat(ask(owner.port(), "GET", KEY_OF_SLOT_0)).isEqualTo("value");
+            assertThat(tell(owner.port(), "GET", KEY_OF_SLOT_0)).isEqualTo("value");
         } finally {
             assertThat(json("down").path("stopped").asInt()).isEqualTo(6);
-        }
-    }
-
-    private static String ask(int port, Object... words) throws IOException {
-        try (Connection node = Connection.open(Address.local(port), TIMEOUT_MS)) {
-            return node.text(words);
         }
     }
 
@@ -122,7 +117,7 @@ class LauncherTest {
             assertThat(up.path("ok").asBoolean()).as(up + Files.readString(errors)).isTrue();
             assertThat(json("call", "127.0.0.1:" + port, "CONFIG", "GET", "cluster-linearizable-reads").toString()).contains("yes");
             assertThat(up.path("sentinels").get(0).asText()).isEqualTo("127.0.0.1:" + sentinel);
-            assertThat(ask(sentinel, "INFO", "sentinel")).contains("address=127.0.0.1:" + up.path("standalonePort").asInt());
+            assertThat(tell(sentinel, "INFO", "sentinel")).contains("address=127.0.0.1:" + up.path("standalonePort").asInt());
             assertThat(shell("curl -fs http://" + up.path("metrics").get(0).asText() + "/readyz")).isEqualTo("ok\n");
 
             assertThat(json("up", "--directive", quorum).path("ok").asBoolean()).isTrue();
@@ -143,7 +138,7 @@ class LauncherTest {
             JsonNode locked = json("up", "--nodes", "1", "--port", port, "--directive", "user default on >secret ~* +@all");
 
             assertThat(locked.path("problem").asText()).contains("are stopped again", "asks for a password", "--directive");
-            assertThatThrownBy(() -> ask(Integer.parseInt(port), "PING")).isInstanceOf(ConnectException.class);
+            assertThatThrownBy(() -> tell(Integer.parseInt(port), "PING")).isInstanceOf(ConnectException.class);
             assertThat(folder.resolve("data/" + port).toFile().list()).containsExactlyInAnyOrder("granary.log", "output.log");
         } finally {
             json("down");
@@ -157,24 +152,24 @@ class LauncherTest {
         try {
             assertThat(json("up", "--nodes", "2", "--replicas", "1", "--port", Integer.toString(primary)).path("ok").asBoolean()).isTrue();
             // the replica waits for its copy, and the command waits for the replica
-            ask(primary, "CONFIG", "SET", "repl-diskless-sync-delay", 600);
-            Path configuration = Path.of(InfoText.parse(ask(primary + 1, "INFO", "server")).text("config_file"));
+            tell(primary, "CONFIG", "SET", "repl-diskless-sync-delay", 600);
+            Path configuration = Path.of(InfoText.parse(tell(primary + 1, "INFO", "server")).text("config_file"));
             kill(primary + 1);
             Files.deleteIfExists(configuration.resolveSibling("dump.rdb"));
             FutureTask<JsonNode> up = new FutureTask<>(() -> json("up"));
             Thread.startVirtualThread(up);
-            await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> ask(primary, "INFO", "replication").contains("state=wait_bgsave"));
+            await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> tell(primary, "INFO", "replication").contains("state=wait_bgsave"));
             kill(primary);
 
             assertThat(Futures.getUnchecked(up).path("problem").asText()).contains("127.0.0.1:" + primary, "The other nodes run");
-            assertThat(ask(primary + 1, "PING")).isEqualTo("PONG");
+            assertThat(tell(primary + 1, "PING")).isEqualTo("PONG");
         } finally {
             json("down");
         }
     }
 
     private static void kill(int port) throws IOException {
-        ProcessHandle process = ProcessHandle.of(InfoText.parse(ask(port, "INFO", "server")).number("process_id")).orElseThrow();
+        ProcessHandle process = ProcessHandle.of(InfoText.parse(tell(port, "INFO", "server")).number("process_id")).orElseThrow();
         process.destroyForcibly();
         await().atMost(Duration.ofMillis(TIMEOUT_MS)).until(() -> !process.isAlive());
     }
@@ -296,7 +291,7 @@ class LauncherTest {
             int other = NodePorts.next();
             JsonNode up = json("up", "--from", "127.0.0.1:" + port, "--data", copy, "--nodes", "1", "--port", Integer.toString(other));
             assertThat(up.path("copiedKeys").asInt()).as(up + Files.readString(errors)).isEqualTo(1);
-            assertThat(ask(other, "GET", "key")).isEqualTo("value");
+            assertThat(tell(other, "GET", "key")).isEqualTo("value");
             assertThat(json("up", "--from", "127.0.0.1:" + port, "--data", copy).path("problem").asText())
                     .contains("has a cluster already");
         } finally {

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import static io.granary.tools.client.OneCall.tell;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -33,12 +34,6 @@ class MembershipVerbsTest {
     @AfterEach
     void stop() {
         cluster.close();
-    }
-
-    private static String tell(EmbeddedNode node, Object... words) throws IOException {
-        try (Connection connection = Connection.open(Address.parse(node.address()), TIMEOUT_MS)) {
-            return connection.text(words);
-        }
     }
 
     private static String role(EmbeddedNode node) throws IOException {

@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import static io.granary.node.kit.OneRequest.ask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,12 +8,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.granary.node.Node;
 import io.granary.node.Surroundings;
-import io.granary.node.embedded.NodePorts;
-import io.granary.node.process.Shutdown;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.NodePorts;
 import io.granary.node.log.NodeLog;
-import io.granary.slots.transcript.Connection;
+import io.granary.node.process.Shutdown;
+import io.granary.slots.kit.Connection;
 import io.granary.tools.dashboard.PageClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -56,12 +57,6 @@ class ServerWithoutClusterTest {
         Node node = new Node(Configuration.of(words.toArray(String[]::new)), NodeLog.silent(), Surroundings.MACHINE, new Shutdown());
         nodes.add(node);
         node.start();
-    }
-
-    private static String ask(int port, String... words) throws IOException {
-        try (Connection connection = Connection.to(port)) {
-            return connection.ask(words).text();
-        }
     }
 
     private String address() {

@@ -3,8 +3,8 @@ package io.granary.tools.granary;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
-import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.RedisServer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 

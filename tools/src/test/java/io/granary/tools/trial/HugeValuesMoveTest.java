@@ -8,7 +8,7 @@ import io.granary.node.slotmigration.LargeValue;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.InfoText;
 import java.io.IOException;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.Programs;
-import io.granary.slots.transcript.Connection;
-import io.granary.slots.transcript.RedisServer;
 import io.granary.tools.docs.TestDistribution;
 import java.io.IOException;
 import java.io.UncheckedIOException;

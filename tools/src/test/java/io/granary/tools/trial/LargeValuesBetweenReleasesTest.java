@@ -7,7 +7,7 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.slotmigration.LargeValue;
 import io.granary.resp.CliText;
 import io.granary.slots.Slot;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.transcript.SampleValues;
 import io.granary.tools.cluster.TestLauncher;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.granary.tools.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.NodePorts;
-import io.granary.slots.tier.Programs;
+import io.granary.slots.kit.RedisServer;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.TestLauncher;
@@ -110,15 +110,11 @@ class RedisCliStoriesTest {
     /** How many keys a real redis-server finds in an RDB. */
     private int keysInRedis(Path rdb) throws IOException {
         int port = NodePorts.next();
-        Process process = new ProcessBuilder(Programs.find("redis-server").toString(), "--port", Integer.toString(port),
-                "--bind", "127.0.0.1", "--save", "", "--dir", rdb.getParent().toString(), "--dbfilename", rdb.getFileName().toString())
-                .redirectErrorStream(true).redirectOutput(folder.resolve("load-" + port + ".log").toFile()).start();
-        try {
+        try (var _ = RedisServer.launch(RedisServer.REDIS, folder, port, List.of("--port", Integer.toString(port), "--bind", "127.0.0.1",
+                "--save", "", "--dir", rdb.getParent().toString(), "--dbfilename", rdb.getFileName().toString()))) {
             String text = Integer.toString(port);
             assertThat(Deadline.inSeconds(SECONDS).await(() -> answersPing(text))).as("redis-server reads " + rdb).isTrue();
             return Integer.parseInt(RedisTools.cli(folder, "-p", text, "DBSIZE").strip());
-        } finally {
-            process.destroyForcibly().onExit().join();
         }
     }
 

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.NodePorts;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.transcript.SampleValues;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.TestLauncher;

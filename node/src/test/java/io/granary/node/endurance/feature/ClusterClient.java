@@ -3,7 +3,7 @@ package io.granary.node.endurance.feature;
 import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

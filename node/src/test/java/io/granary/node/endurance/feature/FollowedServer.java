@@ -3,7 +3,7 @@ package io.granary.node.endurance.feature;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.keyspace.StandaloneDatabases;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.transcript.SampleValues;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -2,7 +2,7 @@ package io.granary.node.endurance.feature;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.simulation.Simulation;
-import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.kit.RedisServer;
 
 /** A server without cluster mode beside the cluster, which no step disturbs: redis-server, or in a simulation a node of Granary. */
 record OtherServer(int port, Runnable stop) {

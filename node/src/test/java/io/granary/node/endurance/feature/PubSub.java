@@ -2,8 +2,8 @@ package io.granary.node.endurance.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ final class PubSub implements Feature {
 
     /** Subscribes at a node, and reads what comes during some requests. */
     private static void listen(ClusterClient client) throws IOException {
-        try (Wire subscriber = Wire.to(client.anyPort())) {
+        try (Connection subscriber = Connection.raw(client.anyPort())) {
             subscriber.request("SUBSCRIBE", CHANNEL).frame();
             Map<String, Long> latest = new HashMap<>();
             for (int i = 0; i < AT_ONCE; i++) {
@@ -54,27 +54,27 @@ final class PubSub implements Feature {
     }
 
     /** The next message with its kind and its channel; less for the reply to PING, or an error. */
-    private static List<Frame> next(Wire subscriber) {
+    private static List<Frame> next(Connection subscriber) {
         return subscriber.frame() instanceof Frame.Array array ? array.items() : List.of();
     }
 
     @Override
     public void check(ClusterClient client) throws IOException {
-        List<Wire> subscribers = new ArrayList<>();
+        List<Connection> subscribers = new ArrayList<>();
         try {
             for (int port : client.ports()) {
-                Wire subscriber = Wire.to(port);
+                Connection subscriber = Connection.raw(port);
                 subscribers.add(subscriber);
                 assertThat(subscriber.request("SUBSCRIBE", END).frame().isError()).isFalse();
             }
             for (int port : client.ports()) {
                 assertThat(client.askNode(port, "PUBLISH", END, Integer.toString(port)).text()).isEqualTo("1");
-                for (Wire subscriber : subscribers) {
+                for (Connection subscriber : subscribers) {
                     assertThat(next(subscriber).getLast().text()).isEqualTo(Integer.toString(port));
                 }
             }
         } finally {
-            subscribers.forEach(Wire::close);
+            subscribers.forEach(Connection::close);
         }
     }
 }

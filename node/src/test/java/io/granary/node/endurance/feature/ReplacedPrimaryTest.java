@@ -16,7 +16,7 @@ import io.granary.node.network.PeerProtection;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.FileDisk;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,8 +3,8 @@ package io.granary.node.endurance.feature;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -67,7 +67,7 @@ final class ShardChannels implements Feature {
     /** Subscribes at any node of the shard that serves the channel. */
     private static final class Subscriber implements Worker {
 
-        private Wire connection;
+        private Connection connection;
         private int port;
         private boolean subscribed;
         /** The latest message from each node. */
@@ -78,7 +78,7 @@ final class ShardChannels implements Feature {
             try {
                 if (connection == null) {
                     port = port == 0 ? client.anyPort() : port;
-                    connection = Wire.to(port);
+                    connection = Connection.raw(port);
                 }
                 connection.request(subscribed ? "PING" : "SSUBSCRIBE", CHANNEL);
                 while (!take(connection.frame())) {

@@ -3,8 +3,8 @@ package io.granary.node.endurance.feature;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -71,7 +71,7 @@ final class StandaloneChannels extends StandaloneFeature {
 
     private final class Subscriber implements Worker {
 
-        private Wire connection;
+        private Connection connection;
         private long latest;
         /** The next message of this connection of the publisher has no greater number. */
         private int publisher;
@@ -81,7 +81,7 @@ final class StandaloneChannels extends StandaloneFeature {
         public void work(ClusterClient client) throws IOException {
             try {
                 if (connection == null) {
-                    connection = Wire.to(port());
+                    connection = Connection.raw(port());
                     connection.request("SUBSCRIBE", CHANNEL).frame();
                     latest = 0;
                     // During a partition, the publisher may be at another owner. Both connections go on when it heals.

@@ -3,8 +3,8 @@ package io.granary.node.endurance.feature;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -51,7 +51,7 @@ final class Tracking implements Feature {
     /** The copy of a client, which asks the server only if it has none. */
     private static final class Cache {
 
-        private Wire connection;
+        private Connection connection;
         private int port;
         private String value;
 
@@ -59,7 +59,7 @@ final class Tracking implements Feature {
             try {
                 if (connection == null) {
                     port = port == 0 ? client.anyPort() : port;
-                    connection = Wire.to(port);
+                    connection = Connection.raw(port);
                     ask("HELLO", "3");
                     ask("CLIENT", "TRACKING", "ON");
                 }

@@ -19,7 +19,7 @@ import io.granary.node.tls.NodeTls;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeId;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -129,8 +129,8 @@ final class FollowedStepsInClusterTest {
     }
 
     private void ask(EmbeddedNode node, String... request) {
-        try (Wire client = Wire.to(node.port())) {
-            assertThat(client.ask(request)).isEqualTo("OK");
+        try (Connection client = Connection.raw(node.port())) {
+            assertThat(client.cli(request)).isEqualTo("OK");
         }
     }
 }

@@ -3,10 +3,10 @@ package io.granary.node.features.following;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.GenerousWaits;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What an owner of slots answers to a runner, and to clients meanwhile. Each test follows a server anew. */
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 @TestInstance(Lifecycle.PER_CLASS)
 final class FollowedStepsTest {
 
@@ -24,13 +24,13 @@ final class FollowedStepsTest {
 
     private final int standalonePort = NodePorts.next();
     private EmbeddedCluster cluster;
-    private Wire client;
+    private Connection client;
 
     @BeforeAll
     void start() {
         cluster = EmbeddedCluster.start(
                 1, "--cluster-databases", "4", "--standalone-port", Integer.toString(standalonePort));
-        client = Wire.to(cluster.node(0).port());
+        client = Connection.raw(cluster.node(0).port());
     }
 
     @AfterAll
@@ -44,14 +44,14 @@ final class FollowedStepsTest {
      * cluster begins.
      */
     static long follow(EmbeddedCluster cluster) {
-        try (Wire operator = Wire.to(cluster.node(0).port())) {
-            assertThat(operator.ask("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1")).isEqualTo("OK");
+        try (Connection operator = Connection.raw(cluster.node(0).port())) {
+            assertThat(operator.cli("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1")).isEqualTo("OK");
         }
         return FollowPlan.copyNumberAt(System.currentTimeMillis() + 1_000_000);
     }
 
     /** A connection that carries the steps of one copy. */
-    private record Runner(Wire wire, long copyNumber) implements AutoCloseable {
+    private record Runner(Connection wire, long copyNumber) implements AutoCloseable {
         @Override
         public void close() {
             wire.close();
@@ -59,8 +59,8 @@ final class FollowedStepsTest {
     }
 
     private Runner begin(long copyNumber) {
-        Wire runner = Wire.to(cluster.node(0).port());
-        assertThat(runner.ask("CLUSTER", "FOLLOWED", "BEGIN", "link", Long.toString(copyNumber))).isEqualTo("OK");
+        Connection runner = Connection.raw(cluster.node(0).port());
+        assertThat(runner.cli("CLUSTER", "FOLLOWED", "BEGIN", "link", Long.toString(copyNumber))).isEqualTo("OK");
         assertThat(runner.send("CLUSTER FOLLOWED CLEAR 0 " + copyNumber + "\r\n").reply()).isEqualTo("(integer) 1");
         return new Runner(runner, copyNumber);
     }
@@ -72,8 +72,8 @@ final class FollowedStepsTest {
 
     /** Ends the plan, and removes what the test has left. */
     private void end() {
-        assertThat(client.ask("CLUSTER", "FOLLOW", "END")).isEqualTo("OK");
-        assertThat(client.ask("FLUSHALL")).isEqualTo("OK");
+        assertThat(client.cli("CLUSTER", "FOLLOW", "END")).isEqualTo("OK");
+        assertThat(client.cli("FLUSHALL")).isEqualTo("OK");
     }
 
     @Test
@@ -82,9 +82,9 @@ final class FollowedStepsTest {
             assertThat(step(runner, 0, 5, "INCR " + KEY)).isEqualTo("(integer) 2");
             assertThat(step(runner, 0, 5, "INCR " + KEY)).isEqualTo("(integer) 3");
             assertThat(step(runner, 5, 9, "MULTI\r\nINCR " + KEY + "\r\nINCR " + KEY + "\r\nEXEC")).isEqualTo("(integer) 4");
-            assertThat(client.ask("GET", KEY)).isEqualTo("\"3\"");
+            assertThat(client.cli("GET", KEY)).isEqualTo("\"3\"");
             assertThat(step(runner, 12, 15, "INCR " + KEY)).isEqualTo("(error) GAP 0 9");
-            assertThat(client.ask("GET", KEY)).isEqualTo("\"3\"");
+            assertThat(client.cli("GET", KEY)).isEqualTo("\"3\"");
         }
         end();
     }
@@ -95,26 +95,26 @@ final class FollowedStepsTest {
         try (Runner earlier = begin(copyNumber)) {
             assertThat(step(earlier, 0, 5, "SET " + KEY + " old")).isEqualTo("(integer) 2");
             try (Runner later = begin(copyNumber + 1)) {
-                assertThat(client.ask("EXISTS", KEY)).isEqualTo("(integer) 0");
+                assertThat(client.cli("EXISTS", KEY)).isEqualTo("(integer) 0");
                 assertThat(step(earlier, 5, 6, "SET " + KEY + " older")).isEqualTo("(error) TERM 0 " + (copyNumber + 1));
                 assertThat(step(later, 0, 1, "SET " + KEY + " new")).isEqualTo("(integer) 2");
             }
-            assertThat(client.ask("GET", KEY)).isEqualTo("\"new\"");
+            assertThat(client.cli("GET", KEY)).isEqualTo("\"new\"");
         }
         end();
     }
 
     @Test
     void clientsReadAndMayNotWriteUntilThePlanHasEnded() {
-        try (Runner runner = begin(follow(cluster)); Wire blocked = Wire.to(cluster.node(0).port())) {
+        try (Runner runner = begin(follow(cluster)); Connection blocked = Connection.raw(cluster.node(0).port())) {
             String error = "(error) READONLY This cluster follows 127.0.0.1:1. Write there until 'granary take-over' has ended";
-            assertThat(client.ask("SET", KEY, "1")).isEqualTo(error);
-            assertThat(client.ask("EVAL", "return redis.call('SET', KEYS[1], '1')", "1", KEY)).contains("READONLY This cluster follows");
-            assertThat(client.ask("FLUSHALL")).isEqualTo(error);
-            assertThat(client.ask("MULTI")).isEqualTo("OK");
-            assertThat(client.ask("SET", KEY, "1")).isEqualTo(error);
-            assertThat(client.ask("EXEC")).startsWith("(error) EXECABORT");
-            assertThat(client.ask("FUNCTION", "LOAD", "#!lua name=followed\nredis.register_function('f', function() return 1 end)"))
+            assertThat(client.cli("SET", KEY, "1")).isEqualTo(error);
+            assertThat(client.cli("EVAL", "return redis.call('SET', KEYS[1], '1')", "1", KEY)).contains("READONLY This cluster follows");
+            assertThat(client.cli("FLUSHALL")).isEqualTo(error);
+            assertThat(client.cli("MULTI")).isEqualTo("OK");
+            assertThat(client.cli("SET", KEY, "1")).isEqualTo(error);
+            assertThat(client.cli("EXEC")).startsWith("(error) EXECABORT");
+            assertThat(client.cli("FUNCTION", "LOAD", "#!lua name=followed\nredis.register_function('f', function() return 1 end)"))
                     .isEqualTo("\"followed\"");
             blocked.request("XREAD", "BLOCK", "0", "STREAMS", KEY, "0");
             assertThat(blocked.isSilent(50)).isTrue();
@@ -122,18 +122,18 @@ final class FollowedStepsTest {
             assertThat(blocked.reply()).contains("1-1");
         }
         end();
-        assertThat(client.ask("SET", KEY, "1")).isEqualTo("OK");
-        assertThat(client.ask("DEL", KEY)).isEqualTo("(integer) 1");
+        assertThat(client.cli("SET", KEY, "1")).isEqualTo("OK");
+        assertThat(client.cli("DEL", KEY)).isEqualTo("(integer) 1");
     }
 
     @Test
     void keysExpireOnlyWhenTheSourceSaysSo() {
         try (Runner runner = begin(follow(cluster))) {
             assertThat(step(runner, 0, 1, "SET " + KEY + " 1 PXAT 1")).isEqualTo("(integer) 2");
-            assertThat(client.ask("GET", KEY)).isEqualTo("(nil)");
+            assertThat(client.cli("GET", KEY)).isEqualTo("(nil)");
             assertThat(step(runner, 1, 2, "INCR " + KEY)).isEqualTo("(integer) 3");
             assertThat(step(runner, 2, 3, "PERSIST " + KEY)).isEqualTo("(integer) 4");
-            assertThat(client.ask("GET", KEY)).isEqualTo("\"2\"");
+            assertThat(client.cli("GET", KEY)).isEqualTo("\"2\"");
         }
         end();
     }
@@ -147,10 +147,10 @@ final class FollowedStepsTest {
             assertThat(step(runner, 2, 3, "APPEND " + KEY + " !")).isEqualTo("(integer) 4");
             assertThat(step(runner, 3, 4, "MULTI\r\nSELECT 0\r\nAPPEND " + KEY + " ?\r\nEXEC")).isEqualTo("(integer) 5");
             assertThat(step(runner, 4, 5, "APPEND " + KEY + " .")).isEqualTo("(integer) 6");
-            assertThat(client.ask("GET", KEY)).isEqualTo("\"zero?.\"");
+            assertThat(client.cli("GET", KEY)).isEqualTo("\"zero?.\"");
             runner.wire().send("SELECT 3\r\n");
             assertThat(step(runner, 5, 6, "FLUSHDB")).isEqualTo("(integer) 7");
-            assertThat(client.ask("GET", KEY)).isEqualTo("\"zero?.\"");
+            assertThat(client.cli("GET", KEY)).isEqualTo("\"zero?.\"");
             runner.wire().send("SELECT 4\r\n");
             assertThat(runner.wire().reply()).isEqualTo("(error) ERR DB index is out of range (the target has 4 databases)");
         }
@@ -161,60 +161,60 @@ final class FollowedStepsTest {
     void programsDoNotFindTheMarkers() {
         try (Runner runner = begin(follow(cluster))) {
             assertThat(step(runner, 0, 1, "SET " + KEY + " 1")).isEqualTo("(integer) 2");
-            assertThat(client.ask("KEYS", "*")).isEqualTo("1) \"" + KEY + "\"");
-            await().until(() -> client.ask("DBSIZE").equals("(integer) 1"));
+            assertThat(client.cli("KEYS", "*")).isEqualTo("1) \"" + KEY + "\"");
+            await().until(() -> client.cli("DBSIZE").equals("(integer) 1"));
         }
         end();
-        await().until(() -> client.ask("CLUSTER", "COUNTKEYSINSLOT", "0").equals("(integer) 0"));
-        assertThat(client.ask("DBSIZE")).isEqualTo("(integer) 0");
+        await().until(() -> client.cli("CLUSTER", "COUNTKEYSINSLOT", "0").equals("(integer) 0"));
+        assertThat(client.cli("DBSIZE")).isEqualTo("(integer) 0");
     }
 
     @Test
     void aCopyThatIsGivenUpCanBeDeleted() {
         try (Runner runner = begin(follow(cluster))) {
             assertThat(step(runner, 0, 1, "MSET " + KEY + " 1 " + KEY + ":2 2")).isEqualTo("(integer) 2");
-            assertThat(client.ask("CLUSTER", "FOLLOW", "STOP", "DISCARD")).isEqualTo("OK");
-            assertThat(client.ask("KEYS", "*")).isEqualTo("(empty array)");
+            assertThat(client.cli("CLUSTER", "FOLLOW", "STOP", "DISCARD")).isEqualTo("OK");
+            assertThat(client.cli("KEYS", "*")).isEqualTo("(empty array)");
             assertThat(step(runner, 1, 2, "SET " + KEY + " 1")).startsWith("(error) ENDED ");
         }
-        assertThat(client.ask("SET", KEY, "1")).isEqualTo("OK");
-        assertThat(client.ask("DEL", KEY)).isEqualTo("(integer) 1");
+        assertThat(client.cli("SET", KEY, "1")).isEqualTo("OK");
+        assertThat(client.cli("DEL", KEY)).isEqualTo("(integer) 1");
     }
 
     /** The keys of the others go on to expire, because clients use them. */
     @Test
     void onlyTheCopyKeepsExpiredKeys() {
-        assertThat(client.ask("SET", KEY, "1", "PX", "300")).isEqualTo("OK");
-        assertThat(client.ask("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1", "STANDALONE", "2")).isEqualTo("OK");
-        assertThat(client.ask("SET", KEY + ":2", "1", "PX", "1")).isEqualTo("OK");
-        await().until(() -> client.ask("CLUSTER", "COUNTKEYSINSLOT", "0").equals("(integer) 0"));
+        assertThat(client.cli("SET", KEY, "1", "PX", "300")).isEqualTo("OK");
+        assertThat(client.cli("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1", "STANDALONE", "2")).isEqualTo("OK");
+        assertThat(client.cli("SET", KEY + ":2", "1", "PX", "1")).isEqualTo("OK");
+        await().until(() -> client.cli("CLUSTER", "COUNTKEYSINSLOT", "0").equals("(integer) 0"));
         end();
     }
 
     @Test
     void onlyTheStandaloneServerThatFollowsRefusesWrites() {
-        assertThat(client.ask("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1", "STANDALONE", "1")).isEqualTo("OK");
-        try (Wire server = Wire.to(standalonePort);
+        assertThat(client.cli("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1", "STANDALONE", "1")).isEqualTo("OK");
+        try (Connection server = Connection.raw(standalonePort);
                 Runner runner = begin(FollowPlan.copyNumberAt(System.currentTimeMillis() + 1_000_000))) {
-            assertThat(client.ask("SET", KEY, "1")).isEqualTo("OK");
-            assertThat(server.ask("SET", "key", "1")).startsWith("(error) READONLY This server follows 127.0.0.1:1.");
+            assertThat(client.cli("SET", KEY, "1")).isEqualTo("OK");
+            assertThat(server.cli("SET", "key", "1")).startsWith("(error) READONLY This server follows 127.0.0.1:1.");
             assertThat(step(runner, 0, 1, "MSET a 1 b 2")).isEqualTo("(integer) 2");
             assertThat(step(runner, 1, 2, "SWAPDB 0 15")).isEqualTo("(integer) 3");
             assertThat(step(runner, 2, 3, "FLUSHDB")).isEqualTo("(integer) 4");
-            assertThat(server.ask("SELECT", "15")).isEqualTo("OK");
-            assertThat(server.ask("MGET", "a", "b")).isEqualTo("1) \"1\"\n2) \"2\"");
+            assertThat(server.cli("SELECT", "15")).isEqualTo("OK");
+            assertThat(server.cli("MGET", "a", "b")).isEqualTo("1) \"1\"\n2) \"2\"");
             assertThat(step(runner, 3, 4, "FLUSHALL")).isEqualTo("(integer) 5");
-            assertThat(server.ask("DBSIZE")).isEqualTo("(integer) 0");
+            assertThat(server.cli("DBSIZE")).isEqualTo("(integer) 0");
         }
         end();
-        assertThat(client.ask("GET", KEY)).isEqualTo("(nil)");
+        assertThat(client.cli("GET", KEY)).isEqualTo("(nil)");
     }
 
     @Test
     void aTargetWithKeysIsRefused() {
-        assertThat(client.ask("SET", KEY, "1")).isEqualTo("OK");
-        assertThat(client.ask("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1")).startsWith("(error) ERR The target has keys already");
-        assertThat(client.ask("DEL", KEY)).isEqualTo("(integer) 1");
+        assertThat(client.cli("SET", KEY, "1")).isEqualTo("OK");
+        assertThat(client.cli("CLUSTER", "FOLLOW", "START", "127.0.0.1", "1")).startsWith("(error) ERR The target has keys already");
+        assertThat(client.cli("DEL", KEY)).isEqualTo("(integer) 1");
     }
 
     @Test

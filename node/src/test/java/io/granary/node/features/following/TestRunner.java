@@ -1,10 +1,10 @@
 package io.granary.node.features.following;
 
 import io.granary.gossip.NodeView;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.UncheckedIOException;
 import java.net.SocketTimeoutException;
 import java.util.SplittableRandom;
@@ -49,7 +49,7 @@ final class TestRunner implements Runnable {
     public void run() {
         long next = 0;
         while (next < end.get()) {
-            try (Wire owner = connect()) {
+            try (Connection owner = connect()) {
                 if (owner == null) {
                     rest();
                     continue;
@@ -76,12 +76,12 @@ final class TestRunner implements Runnable {
         }
     }
 
-    private @Nullable Wire connect() {
+    private @Nullable Connection connect() {
         for (EmbeddedNode node : cluster.nodes()) {
             if (node.isRunning()) {
                 NodeView owner = node.view().owner(slot);
                 if (owner != null && random.nextInt(3) > 0) {
-                    return Wire.to(owner.port());
+                    return Connection.raw(owner.port());
                 }
             }
         }
@@ -89,8 +89,8 @@ final class TestRunner implements Runnable {
     }
 
     /** Returns the next unit for another connection. */
-    private long feed(Wire owner, long first) {
-        if (!owner.ask("CLUSTER", "FOLLOWED", "BEGIN", "test", Long.toString(copyNumber)).equals("OK")) {
+    private long feed(Connection owner, long first) {
+        if (!owner.cli("CLUSTER", "FOLLOWED", "BEGIN", "test", Long.toString(copyNumber)).equals("OK")) {
             rest();
             return first;
         }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

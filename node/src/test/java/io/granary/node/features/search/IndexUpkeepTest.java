@@ -8,7 +8,7 @@ import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

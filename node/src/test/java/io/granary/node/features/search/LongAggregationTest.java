@@ -2,9 +2,8 @@ package io.granary.node.features.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Test;
 
 /** FT.AGGREGATE runs in steps. */
@@ -24,11 +23,11 @@ class LongAggregationTest {
 
     @Test
     void otherClientsOfTheEventLoopAreServedMeanwhile() {
-        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect(); Wire searching = Wire.to(node);
-                Wire meanwhile = Wire.to(node)) {
+        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect(); Connection searching = Connection.raw(node);
+                Connection meanwhile = Connection.raw(node)) {
             load(other);
-            meanwhile.ask("PING");
-            searching.ask("PING");
+            meanwhile.cli("PING");
+            searching.cli("PING");
 
             node.whileOccupied(() -> {
                 searching.request("SET", "begun", "1");
@@ -45,14 +44,14 @@ class LongAggregationTest {
 
     @Test
     void transactionsAndScriptsRunItInOneStep() {
-        try (TestNode node = TestNode.start(); Connection loader = node.connect(); Wire client = Wire.to(node)) {
+        try (TestNode node = TestNode.start(); Connection loader = node.connect(); Connection client = Connection.raw(node)) {
             load(loader);
-            client.ask("MULTI");
-            client.ask("FT.AGGREGATE", "numbers", "*", "GROUPBY", "0", "REDUCE", "MAX", "1", "@n", "AS", "most");
-            client.ask("HSET", "number:0", "n", "9999");
-            assertThat(client.ask("EXEC"))
+            client.cli("MULTI");
+            client.cli("FT.AGGREGATE", "numbers", "*", "GROUPBY", "0", "REDUCE", "MAX", "1", "@n", "AS", "most");
+            client.cli("HSET", "number:0", "n", "9999");
+            assertThat(client.cli("EXEC"))
                     .isEqualTo("1) 1) (integer) 1\n   2) 1) \"most\"\n      2) \"" + (DOCUMENTS - 1) + "\"\n2) (integer) 0");
-            assertThat(client.ask("EVAL", "return redis.call('FT.AGGREGATE', 'numbers', '*', 'SORTBY', 2, '@n', 'DESC', 'MAX', 1)[2]", "0"))
+            assertThat(client.cli("EVAL", "return redis.call('FT.AGGREGATE', 'numbers', '*', 'SORTBY', 2, '@n', 'DESC', 'MAX', 1)[2]", "0"))
                     .isEqualTo("1) \"n\"\n2) \"9999\"");
         }
     }

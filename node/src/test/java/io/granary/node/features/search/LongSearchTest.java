@@ -2,10 +2,9 @@ package io.granary.node.features.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
@@ -30,11 +29,11 @@ class LongSearchTest {
 
     @Test
     void otherClientsAreServedWhileKeysAreSorted() {
-        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect(); Wire searching = Wire.to(node);
-                Wire meanwhile = Wire.to(node)) {
+        try (TestNode node = TestNode.start("--io-threads", "1"); Connection other = node.connect(); Connection searching = Connection.raw(node);
+                Connection meanwhile = Connection.raw(node)) {
             load(other);
-            meanwhile.ask("PING");
-            searching.ask("PING");
+            meanwhile.cli("PING");
+            searching.cli("PING");
 
             node.whileOccupied(() -> {
                 searching.request("SET", "begun", "1");

@@ -3,12 +3,14 @@ package io.granary.node.features.sentinel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.standalone.ClientProgram;
 import io.granary.node.standalone.OwnerChanges;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.NewerServer;
+import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.Programs;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -111,16 +113,16 @@ class SentinelClientsTest {
     }
 
     private static void requireJobs(int port, String list, int count) {
-        try (Wire server = Wire.to(port)) {
-            server.ask("SELECT", Integer.toString(list.startsWith("queue:") ? SIDEKIQ_DATABASE : 0));
-            String kept = server.ask("LRANGE", list, "0", "-1");
+        try (Connection server = Connection.raw(port)) {
+            server.cli("SELECT", Integer.toString(list.startsWith("queue:") ? SIDEKIQ_DATABASE : 0));
+            String kept = server.cli("LRANGE", list, "0", "-1");
             assertThat(IntStream.rangeClosed(1, count).filter(job -> !kept.contains("job-" + job + ".")))
                     .as("the jobs that are missing in %s, which begins with %.100s", list, kept).isEmpty();
         }
     }
 
     @Test
-    void theRepliesAreThoseOfRedis(@TempDir Path folder) throws IOException, InterruptedException {
+    void theRepliesAreThoseOfRedis(@TempDir Path folder) throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2)) {
             Sentinels sentinels = Sentinels.open(cluster);
             int ours = sentinels.ports().get(cluster.node(0));
@@ -129,10 +131,7 @@ class SentinelClientsTest {
                     "bind 127.0.0.1", "port " + theirs, "dir " + folder,
                     "sentinel monitor mymaster 127.0.0.1 " + sentinels.standalone().get(cluster.node(0)) + " 2",
                     "sentinel known-sentinel mymaster 127.0.0.1 " + sentinels.ports().get(cluster.node(1)) + " " + cluster.node(1).id().hex()));
-            Process redis = new ProcessBuilder(
-                    Programs.installed("redis-server/bin/redis-server").toString(), configuration.toString(), "--sentinel")
-                    .redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
-            try {
+            try (var _ = RedisServer.launch(NewerServer.REDIS.path(), folder, theirs, List.of(configuration.toString(), "--sentinel"))) {
                 await().ignoreExceptions().until(() -> replies(theirs, "PING").contains("PONG"));
                 await().until(() -> replies(ours, "SENTINEL SENTINELS mymaster").contains("voted-leader"));
                 for (String requests : REQUESTS.lines().toList()) {
@@ -140,16 +139,13 @@ class SentinelClientsTest {
                         assertThat(replies(ours, protocol + requests)).as(protocol + requests).isEqualTo(replies(theirs, protocol + requests));
                     }
                 }
-            } finally {
-                redis.destroy();
-                redis.waitFor();
             }
         }
     }
 
     /** The replies to requests that semicolons separate, without the values that depend on the server or the time. */
     private static String replies(int port, String requests) {
-        try (Wire client = Wire.to(port)) {
+        try (Connection client = Connection.raw(port)) {
             StringBuilder replies = new StringBuilder();
             for (String request : requests.split(";", -1)) {
                 replies.append(client.request(request.split(" ")).frame()).append('\n');

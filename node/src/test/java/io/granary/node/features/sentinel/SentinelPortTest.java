@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
@@ -13,6 +12,7 @@ import io.granary.node.standalone.OwnerChanges;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.node.tls.TestCertificates;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -45,7 +45,7 @@ class SentinelPortTest {
     }
 
     private static List<String> ask(int port, String... request) {
-        try (Wire client = Wire.to(port)) {
+        try (Connection client = Connection.raw(port)) {
             return words(client.request(request).frame());
         }
     }
@@ -62,7 +62,7 @@ class SentinelPortTest {
             // this node never becomes the owner
             int port = sentinels.ports().get(cluster.node(2));
             awaitOwner(sentinels, changes.owner());
-            try (Wire channel = Wire.to(port); Wire pattern = Wire.to(port)) {
+            try (Connection channel = Connection.raw(port); Connection pattern = Connection.raw(port)) {
                 channel.request("SUBSCRIBE", "+switch-master").frame();
                 pattern.request("HELLO", "3").frame();
                 pattern.request("PSUBSCRIBE", "*-master").frame();
@@ -87,7 +87,7 @@ class SentinelPortTest {
     }
 
     /** The events up to the first one that begins with a text, each as its channel and its message. */
-    private static List<String> eventsUntil(Wire subscriber, String last) {
+    private static List<String> eventsUntil(Connection subscriber, String last) {
         List<String> events = new ArrayList<>();
         while (events.isEmpty() || !events.getLast().startsWith(last)) {
             events.add(String.join(" ", words(subscriber.frame()).subList(2, 4)));
@@ -106,7 +106,7 @@ class SentinelPortTest {
             String to = "127.0.0.1 " + sentinels.standalone().get(changes.syncedReplica());
             String sentinel = "sentinel " + old.id().hex() + " 127.0.0.1 " + sentinels.ports().get(old) + " @ mymaster ";
             int port = sentinels.ports().get(cluster.node(2));
-            try (Wire subscriber = Wire.to(port); Wire lettuce = Wire.to(port)) {
+            try (Connection subscriber = Connection.raw(port); Connection lettuce = Connection.raw(port)) {
                 subscriber.request("PSUBSCRIBE", "[-+]*").frame();
                 lettuce.request("PSUBSCRIBE", "*").frame();
                 changes.silence(_ -> assertThat(eventsUntil(subscriber, "+slave"))
@@ -135,7 +135,7 @@ class SentinelPortTest {
             await().until(() -> ask(port, QUORUM).equals(List.of("OK 3 usable Sentinels. Quorum and failover authorization can be reached")));
             assertThat(ask(port, FAILOVER)).containsExactly("NOGOODSLAVE No suitable replica to promote");
             String master = "master mymaster 127.0.0.1 " + sentinels.standalone().get(cluster.node(0));
-            try (Wire subscriber = Wire.to(port)) {
+            try (Connection subscriber = Connection.raw(port)) {
                 subscriber.request("PSUBSCRIBE", "[-+][so]down").frame();
                 cluster.node(0).pause();
                 assertThat(eventsUntil(subscriber, "+odown")).startsWith("+sdown " + master).endsWith("+odown " + master + " #quorum 2/2");
@@ -162,7 +162,7 @@ class SentinelPortTest {
             EmbeddedNode asked = changes.owner();
             for (int i = 0; i < 3; i++) {
                 EmbeddedNode next = changes.syncedReplica();
-                try (Wire operator = Wire.to(sentinels.ports().get(asked))) {
+                try (Connection operator = Connection.raw(sentinels.ports().get(asked))) {
                     operator.send("SENTINEL FAILOVER mymaster COORDINATED\r\nPING\r\nQUIT\r\nPING\r\n");
                     assertThat(operator.rest()).isEqualTo("+OK\r\n+PONG\r\n+OK\r\n");
                 }
@@ -172,9 +172,9 @@ class SentinelPortTest {
             int port = sentinels.ports().get(cluster.node(2));
             assertThat(ask(port, "SENTINEL", "FAILOVER", "mymaster", "x")).containsExactly("ERR Unknown failover option specified");
             ask(cluster.node(2).port(), "ACL", "SETUSER", "app", "on", ">secret", "+@read");
-            try (Wire app = Wire.to(port)) {
-                assertThat(app.ask("AUTH", "app", "secret")).isEqualTo("OK");
-                assertThat(app.ask(FAILOVER)).contains("NOPERM");
+            try (Connection app = Connection.raw(port)) {
+                assertThat(app.cli("AUTH", "app", "secret")).isEqualTo("OK");
+                assertThat(app.cli(FAILOVER)).contains("NOPERM");
             }
 
             EmbeddedNode replica = changes.syncedReplica();
@@ -188,7 +188,7 @@ class SentinelPortTest {
             ask(replica.port(), "ACL", "SETUSER", "default", "-cluster|failover");
             assertThat(ask(port, FAILOVER).getFirst()).startsWith("NOGOODSLAVE").contains(replica.port() + ": NOPERM");
             replica.pause();
-            try (Wire first = Wire.to(port)) {
+            try (Connection first = Connection.raw(port)) {
                 assertThat(first.request(FAILOVER).isSilent(100)).isTrue();
                 assertThat(ask(port, FAILOVER)).containsExactly("INPROG Failover already in progress");
             }
@@ -200,12 +200,12 @@ class SentinelPortTest {
         try (EmbeddedCluster cluster = EmbeddedCluster.unformed(1)) {
             EmbeddedNode node = cluster.node(0);
             int port = Sentinels.open(cluster).ports().get(node);
-            try (Wire client = Wire.to(port)) {
+            try (Connection client = Connection.raw(port)) {
                 assertThat(client.rest()).isEmpty();
             }
             assertThat(ask(node.port(), "CLUSTER", "ADDSLOTS", "0")).containsExactly("OK");
             await().until(() -> node.view().isMine(0));
-            try (Wire subscriber = Wire.to(port)) {
+            try (Connection subscriber = Connection.raw(port)) {
                 assertThat(words(subscriber.request("SUBSCRIBE", "+switch-master").frame())).startsWith("subscribe");
                 assertThat(ask(node.port(), "CLUSTER", "DELSLOTS", "0")).containsExactly("OK");
                 assertThat(subscriber.rest()).isEmpty();
@@ -215,23 +215,23 @@ class SentinelPortTest {
 
     @Simulated
     void thePortHasNoPasswordOrItsOwn() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(1); Wire operator = Wire.to(cluster.node(0).port())) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(1); Connection operator = Connection.raw(cluster.node(0).port())) {
             int port = Sentinels.open(cluster).ports().get(cluster.node(0));
-            assertThat(operator.ask("CONFIG", "SET", "requirepass", "data", "sentinel-auth", "no")).isEqualTo("OK");
+            assertThat(operator.cli("CONFIG", "SET", "requirepass", "data", "sentinel-auth", "no")).isEqualTo("OK");
             assertThat(ask(port, "SENTINEL", "GET-PRIMARY-ADDR-BY-NAME", "mymaster")).startsWith("127.0.0.1");
             assertThat(ask(port, "AUTH", "data").getFirst()).contains("without any password configured");
 
-            assertThat(operator.ask("CONFIG", "SET", "slowlog-log-slower-than", "0")).isEqualTo("OK");
-            assertThat(operator.ask("CONFIG", "SET", "sentinel-requirepass", "its-own")).isEqualTo("OK");
-            assertThat(operator.ask("SLOWLOG", "GET")).contains("sentinel-requirepass").doesNotContain("its-own");
+            assertThat(operator.cli("CONFIG", "SET", "slowlog-log-slower-than", "0")).isEqualTo("OK");
+            assertThat(operator.cli("CONFIG", "SET", "sentinel-requirepass", "its-own")).isEqualTo("OK");
+            assertThat(operator.cli("SLOWLOG", "GET")).contains("sentinel-requirepass").doesNotContain("its-own");
             assertThat(ask(cluster.node(0).port(), "AUTH", "its-own").getFirst()).startsWith("WRONGPASS");
             assertThat(ask(port, "QUIT")).containsExactly("OK");
-            try (Wire client = Wire.to(port)) {
-                assertThat(client.ask("SENTINEL", "PRIMARIES")).contains("NOAUTH");
-                assertThat(client.ask("AUTH", "data")).contains("WRONGPASS");
-                assertThat(client.ask("AUTH", "its-own")).isEqualTo("OK");
-                assertThat(client.ask("SENTINEL", "PRIMARIES")).contains("mymaster");
-                assertThat(client.ask(FAILOVER)).contains("NOGOODSLAVE");
+            try (Connection client = Connection.raw(port)) {
+                assertThat(client.cli("SENTINEL", "PRIMARIES")).contains("NOAUTH");
+                assertThat(client.cli("AUTH", "data")).contains("WRONGPASS");
+                assertThat(client.cli("AUTH", "its-own")).isEqualTo("OK");
+                assertThat(client.cli("SENTINEL", "PRIMARIES")).contains("mymaster");
+                assertThat(client.cli(FAILOVER)).contains("NOGOODSLAVE");
             }
         }
     }
@@ -284,20 +284,20 @@ class SentinelPortTest {
             await().untilAsserted(() -> assertThat(ask(open, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "cache"))
                     .containsExactly("granary.example", plain.get(1).toString()));
 
-            try (Wire operator = Wire.to(node.port()); Wire client = Wire.to(open)) {
-                operator.ask("ACL", "SETUSER", "app", "on", ">secret");
-                assertThat(client.ask("AUTH", "app", "secret")).isEqualTo("OK");
-                operator.ask("ACL", "DELUSER", "app");
+            try (Connection operator = Connection.raw(node.port()); Connection client = Connection.raw(open)) {
+                operator.cli("ACL", "SETUSER", "app", "on", ">secret");
+                assertThat(client.cli("AUTH", "app", "secret")).isEqualTo("OK");
+                operator.cli("ACL", "DELUSER", "app");
                 assertThat(client.request("PING").rest()).isEmpty();
 
-                operator.ask("CONFIG", "SET", "requirepass", "secret", "tls-auth-clients-user", "cn");
+                operator.cli("CONFIG", "SET", "requirepass", "secret", "tls-auth-clients-user", "cn");
                 assertThat(ask(open, "SENTINEL", "MASTERS")).containsExactly("NOAUTH Authentication required.");
                 assertThat(ask(open, "HELLO", "2").getFirst()).startsWith("NOAUTH");
                 assertThat(ask(open, "AUTH", "wrong").getFirst()).startsWith("WRONGPASS");
-                assertThat(operator.ask("ACL", "LOG", "1")).contains("auth", "laddr=127.0.0.1:" + open);
+                assertThat(operator.cli("ACL", "LOG", "1")).contains("auth", "laddr=127.0.0.1:" + open);
                 assertThat(ask(open, "AUTH", "secret")).containsExactly("OK");
                 assertThat(ask(open, "HELLO", "2", "AUTH", "default", "secret")).containsSequence("mode", "sentinel");
-                operator.ask("ACL", "SETUSER", "client", "on");
+                operator.cli("ACL", "SETUSER", "client", "on");
             }
             try (Socket client = certificates.context().getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port)) {
                 client.setSoTimeout(30_000);
@@ -322,7 +322,7 @@ class SentinelPortTest {
             assertThat(ask(node.port(), "CONFIG", "SET", "sentinel-names", "a,b").getFirst()).contains("a name consists of");
 
             assertThat(ask(port, "PING", "x".repeat(16 * 1024)).getFirst()).hasSize(16 * 1024);
-            try (Wire client = Wire.to(port)) {
+            try (Connection client = Connection.raw(port)) {
                 assertThat(client.send("*2\r\n$4\r\nPING\r\n$16385\r\n").rest()).startsWith("-ERR Protocol error");
             }
             List<String> subscribe = new ArrayList<>(Stream.iterate(0, i -> i + 1).limit(65).map(String::valueOf).toList());
@@ -330,7 +330,7 @@ class SentinelPortTest {
             assertThat(ask(port, subscribe.toArray(String[]::new)).getFirst()).contains("may have 64 channels");
 
             // the replies have 7 MB, so the node has to pause
-            try (Wire client = Wire.to(port)) {
+            try (Connection client = Connection.raw(port)) {
                 Thread.ofVirtual().start(() -> client.send("SENTINEL MASTERS\r\n".repeat(10_000) + "PING\r\n"));
                 for (int i = 0; i < 10_000; i++) {
                     assertThat(words(client.frame())).startsWith("name", "mymaster");

@@ -3,12 +3,11 @@ package io.granary.node.features.source;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -34,12 +33,12 @@ abstract class DatabaseCases {
         database = product.server();
     }
 
-    private static String ask(Wire client, String... request) {
+    private static String ask(Connection client, String... request) {
         Frame reply = client.request(request).frame();
         return reply instanceof Frame.Null ? "" : reply.text();
     }
 
-    private static List<String> fields(Wire client, String key) {
+    private static List<String> fields(Connection client, String key) {
         return client.request("HGETALL", key).frame().items().stream().map(Frame::text).toList();
     }
 
@@ -52,7 +51,8 @@ abstract class DatabaseCases {
     void theExampleOfTheDocumentationSurvivesFaults() throws IOException {
         SourceExample example = SourceExample.of(product.title());
         database.execute("drop table if exists item;\n" + example.table());
-        try (TestNode node = TestNode.start(SourceFile.in(folder, example.directive(product.url(database.port())))); Wire client = Wire.to(node)) {
+        try (TestNode node = TestNode.start(SourceFile.in(folder, example.directive(product.url(database.port()))));
+                Connection client = Connection.raw(node)) {
             example.play(client);
             awaitRows("lamp 20");
             assertThat(fields(client, "item:9")).isEmpty();
@@ -99,8 +99,8 @@ abstract class DatabaseCases {
             "source parts part:* " + product.url(database.port()) + " type hash user " + DatabaseServer.USER + " password " + DatabaseServer.PASSWORD,
             "       load \"select name, note from part where id = {1}\" save \"update part set name = {name} where id = {1}\"",
             "       delete \"delete from part where id = {1}\" write behind timeout 6"};
-        try (TestNode node = TestNode.start(SourceFile.in(folder, lines)); Wire client = Wire.to(node);
-                Connection other = database.connect(); Statement statement = other.createStatement()) {
+        try (TestNode node = TestNode.start(SourceFile.in(folder, lines)); Connection client = Connection.raw(node);
+                var other = database.connect(); Statement statement = other.createStatement()) {
             assertThat(fields(client, "part:1")).containsExactly("name", "old", "note", "kept");
             other.setAutoCommit(false);
             statement.executeQuery("select * from part where id = 1 for update").close();
@@ -129,8 +129,9 @@ abstract class DatabaseCases {
             "       load \"select v from busy where id = {1}\" delete \"delete from busy where id = {1}\" write through timeout 10 save \""
                     + (product.isPostgres() ? "insert into busy values ({1}, {value}) on conflict (id) do update set v = excluded.v\""
                     : "replace into busy values ({1}, {value})\"")};
-        try (TestNode node = TestNode.start(SourceFile.in(folder, lines)); Wire client = Wire.to(node); Wire waiting = Wire.to(node);
-                Connection other = database.connect(); Statement statement = other.createStatement()) {
+        try (TestNode node = TestNode.start(SourceFile.in(folder, lines)); Connection client = Connection.raw(node);
+                Connection waiting = Connection.raw(node);
+                var other = database.connect(); Statement statement = other.createStatement()) {
             other.setAutoCommit(false);
             statement.executeQuery("select * from busy where id = 0 for update").close();
             waiting.request("SET", "busy:0", "new");
@@ -153,7 +154,7 @@ abstract class DatabaseCases {
         try (TestNode node = TestNode.start(SourceFile.in(folder,
                 "source words word:* " + product.url(database.port()) + " user " + DatabaseServer.USER + " password " + DatabaseServer.PASSWORD
                         + " load \"select text from word where id = {1}\" timeout 20"));
-                Wire client = Wire.to(node)) {
+                Connection client = Connection.raw(node)) {
             assertThat(ask(client, "GET", "word:1")).isEqualTo("one");
             assertThat(ask(client, "GET", "word:2")).isEmpty();
             assertThat(ask(client, "GET", "word:3")).isEmpty();

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeId;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.slots.Slot;
+import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,9 +30,9 @@ final class IdleClusterTest {
             NodeId owner = cluster.node(0).view().owner(Slot.of("change:late".getBytes(StandardCharsets.US_ASCII))).id();
             int port = cluster.nodes().stream().filter(node -> node.id().equals(owner)).mapToInt(EmbeddedNode::port).findFirst().orElseThrow();
             service.status(503);
-            try (Wire client = Wire.to(port)) {
-                assertThat(client.ask("SET", "change:late", "7")).isEqualTo("OK");
-                await().atMost(PATIENCE).until(() -> client.ask("INFO", "lease").contains("write_lease_remaining_ms:0"));
+            try (Connection client = Connection.raw(port)) {
+                assertThat(client.cli("SET", "change:late", "7")).isEqualTo("OK");
+                await().atMost(PATIENCE).until(() -> client.cli("INFO", "lease").contains("write_lease_remaining_ms:0"));
             }
             service.status(0);
             await().atMost(PATIENCE).until(() -> "7".equals(service.rows().get("late")));

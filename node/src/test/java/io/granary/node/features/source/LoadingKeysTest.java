@@ -3,9 +3,9 @@ package io.granary.node.features.source;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ final class LoadingKeysTest {
 
     private final WebService service = new WebService();
     private TestNode node;
-    private Wire client;
+    private Connection client;
 
     @BeforeEach
     void start(@TempDir Path folder) {
@@ -35,7 +35,7 @@ final class LoadingKeysTest {
                 "source quick quick:* " + url + " timeout 0.3",
                 "source old old:* " + url + " ttl 1 stale 600 timeout 60",
                 "source fresh fresh:* " + url + " ttl 600 refresh 599.999 timeout 60"));
-        client = Wire.to(node);
+        client = Connection.raw(node);
     }
 
     @AfterEach
@@ -50,7 +50,7 @@ final class LoadingKeysTest {
     }
 
     /** The next reply without the marks of redis-cli. */
-    private static String text(Wire wire) {
+    private static String text(Connection wire) {
         Frame reply = wire.frame();
         return reply instanceof Frame.Null ? "" : reply.text();
     }
@@ -62,16 +62,16 @@ final class LoadingKeysTest {
     @Test
     void allClientsThatAskForAKeyShareOneLoad() {
         service.row("1", "Ada");
-        List<Wire> clients = new ArrayList<>();
+        List<Connection> clients = new ArrayList<>();
         service.whileSilent(() -> {
             for (int i = 0; i < CLIENTS; i++) {
-                clients.add(Wire.to(node).request("GET", "user:1"));
+                clients.add(Connection.raw(node).request("GET", "user:1"));
             }
             // a client that asks for something else does not wait
             assertThat(ask("SET", "other", "x")).isEqualTo("OK");
             awaitRequests("GET 1", 1);
         });
-        for (Wire each : clients) {
+        for (Connection each : clients) {
             assertThat(text(each)).isEqualTo("Ada");
             each.close();
         }
@@ -115,7 +115,7 @@ final class LoadingKeysTest {
     @Test
     void setAndDelWinOverARunningLoad() {
         service.row("set", "old").row("del", "old");
-        try (Wire reader = Wire.to(node); Wire other = Wire.to(node)) {
+        try (Connection reader = Connection.raw(node); Connection other = Connection.raw(node)) {
             service.whileSilent(() -> {
                 reader.request("GET", "user:set");
                 other.request("GET", "user:del");

@@ -3,9 +3,9 @@ package io.granary.node.features.source;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -21,7 +21,7 @@ final class SourceCommandsTest {
     void sourcesArePausedFlushedAndRefreshed(@TempDir Path folder) {
         try (WebService service = new WebService();
                 TestNode node = TestNode.start(SourceFile.in(folder, "source s s:* " + service.url() + "{1} write behind timeout 60"));
-                Wire client = Wire.to(node)) {
+                Connection client = Connection.raw(node)) {
             service.row("a", "1").row("b", "1");
             assertThat(ask(client, "GET", "s:a")).isEqualTo("1");
             service.row("a", "2");
@@ -35,7 +35,7 @@ final class SourceCommandsTest {
             assertThat(ask(client, "GET", "s:b")).isEqualTo("SOURCE s is paused");
             assertThat(ask(client, "SET", "s:c", "3")).isEqualTo("OK");
             assertThat(ask(client, "INFO", "sources")).contains("source_s:up=1,paused=1,waiting=0,queued=1,loaded=2,missed=1");
-            try (Wire waiting = Wire.to(node)) {
+            try (Connection waiting = Connection.raw(node)) {
                 // while writes are paused, the node cannot tell which changes are left
                 assertThat(ask(client, "CLIENT", "PAUSE", "600000", "WRITE")).isEqualTo("OK");
                 waiting.request("SOURCE", "FLUSH", "s");
@@ -53,7 +53,7 @@ final class SourceCommandsTest {
         }
     }
 
-    private static String ask(Wire client, String... request) {
+    private static String ask(Connection client, String... request) {
         return client.request(request).frame().text();
     }
 }

@@ -2,8 +2,8 @@ package io.granary.node.features.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ record SourceExample(String table, String directive, List<String> session) {
     }
 
     /** Sends the commands, and compares the replies. */
-    void play(Wire client) {
+    void play(Connection client) {
         List<String> replies = new ArrayList<>();
         for (String line : session) {
             if (line.startsWith("> ")) {

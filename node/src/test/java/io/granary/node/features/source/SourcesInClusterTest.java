@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeId;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.JedisClients;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
+import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -74,21 +74,21 @@ final class SourcesInClusterTest {
     void theSourceSeesOneRequestAndReplicasSendClientsToThePrimary() {
         service.row("one", "value");
         EmbeddedNode owner = ownerOf("row:one");
-        List<Wire> clients = new ArrayList<>();
+        List<Connection> clients = new ArrayList<>();
         service.whileSilent(() -> {
             for (int i = 0; i < CLIENTS; i++) {
-                clients.add(Wire.to(owner.port()).request("GET", "row:one"));
+                clients.add(Connection.raw(owner.port()).request("GET", "row:one"));
             }
             await().atMost(PATIENCE).until(() -> service.count("GET one") == 1);
             EmbeddedNode replica = cluster.nodes().stream()
                     .filter(node -> owner.id().equals(node.view().myself().primary())).findFirst().orElseThrow();
-            try (Wire reader = Wire.to(replica.port())) {
-                reader.ask("READONLY");
+            try (Connection reader = Connection.raw(replica.port())) {
+                reader.cli("READONLY");
                 assertThat(reader.request("GET", "row:one").frame())
                         .isEqualTo(new Frame.ErrorFrame("MOVED " + slot("row:one") + " " + owner.address()));
             }
         });
-        for (Wire client : clients) {
+        for (Connection client : clients) {
             assertThat(client.frame().text()).isEqualTo("value");
             client.close();
         }
@@ -174,8 +174,8 @@ final class SourcesInClusterTest {
                 .filter(node -> node.isRunning() && node.view().myself().isPrimary() && !node.id().equals(from.id()))
                 .findFirst().orElseThrow();
         String slot = Integer.toString(slot(key));
-        try (Wire operator = Wire.to(from.port())) {
-            assertThat(operator.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", to.id().hex())).isEqualTo("OK");
+        try (Connection operator = Connection.raw(from.port())) {
+            assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", to.id().hex())).isEqualTo("OK");
         }
         await().atMost(PATIENCE).until(() -> ownerOf(key).id().equals(to.id()));
     }

@@ -3,9 +3,9 @@ package io.granary.node.features.source;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.node.system.Clock;
+import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,12 +43,13 @@ final class VersionsAfterRestartTest {
             directives.addAll(List.of("--dir", folder.toString(), "--appendonly", appendOnly, "--save", ""));
             for (int run = 0; run < 3; run++) {
                 String value = "run " + run;
-                try (TestNode node = TestNode.startAt(new Moved(-run * DAY_MS), directives.toArray(String[]::new)); Wire client = Wire.to(node)) {
-                    assertThat(client.ask("SET", "late:a", value)).isEqualTo("OK");
+                try (TestNode node = TestNode.startAt(new Moved(-run * DAY_MS), directives.toArray(String[]::new));
+                        Connection client = Connection.raw(node)) {
+                    assertThat(client.cli("SET", "late:a", value)).isEqualTo("OK");
                     await().atMost(PATIENCE).untilAsserted(() -> assertThat(service.rows()).containsEntry("a", value));
-                    assertThat(client.ask("SOURCE", "FLUSH", "late")).isEqualTo("OK");
-                    client.ask(command);
-                    await().atMost(PATIENCE).until(() -> client.ask("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+                    assertThat(client.cli("SOURCE", "FLUSH", "late")).isEqualTo("OK");
+                    client.cli(command);
+                    await().atMost(PATIENCE).until(() -> client.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
                 }
             }
         }

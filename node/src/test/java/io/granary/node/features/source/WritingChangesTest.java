@@ -3,12 +3,12 @@ package io.granary.node.features.source;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.TestNode;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.Reported;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -23,7 +23,7 @@ final class WritingChangesTest {
 
     private final WebService service = new WebService();
     private TestNode node;
-    private Wire client;
+    private Connection client;
 
     @BeforeEach
     void start(@TempDir Path folder) {
@@ -32,7 +32,7 @@ final class WritingChangesTest {
                 "source late late:* " + url + " write behind max-queue 3 max-value 1kb timeout 60",
                 "source now now:* " + url + " write through timeout 60",
                 "source hurry hurry:* " + url + " write through timeout 0.3"));
-        client = Wire.to(node);
+        client = Connection.raw(node);
     }
 
     @AfterEach
@@ -46,7 +46,7 @@ final class WritingChangesTest {
         return text(client.request(request));
     }
 
-    private static String text(Wire wire) {
+    private static String text(Connection wire) {
         Frame reply = wire.frame();
         return reply instanceof Frame.Null ? "" : reply.text();
     }
@@ -209,7 +209,7 @@ final class WritingChangesTest {
 
     @Test
     void aClientOfWriteThroughGetsItsReplyWhenTheSourceHasTheChange() {
-        try (Wire other = Wire.to(node)) {
+        try (Connection other = Connection.raw(node)) {
             service.whileSilent(() -> {
                 client.request("SET", "other", "1").request("SET", "now:a", "x").request("GET", "other");
                 assertThat(text(client)).isEqualTo("OK");

@@ -8,7 +8,7 @@ import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.transcript.SampleValues;
 import java.nio.file.Path;
 import java.time.Duration;

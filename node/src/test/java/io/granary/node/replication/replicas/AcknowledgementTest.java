@@ -7,17 +7,16 @@ import static io.granary.node.replication.replicas.TestReplica.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** WAIT and the reports about the offsets of replicas, on redis-server and on Granary. */
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 class AcknowledgementTest {
 
     private static final String SET = request("SELECT", "0") + request("SET", "a", "1");
@@ -44,9 +43,9 @@ class AcknowledgementTest {
     @ParameterizedTest
     @EitherServer
     void waitIsAnsweredWhenEnoughReplicasHaveTheWrite(LiveServer.Kind kind) {
-        try (LiveServer server = start(kind); Connection client = server.connect(); Wire writer = Wire.to(server);
+        try (LiveServer server = start(kind); Connection client = server.connect(); Connection writer = Connection.raw(server);
                 TestReplica replica = online(server)) {
-            writer.ask("SET", "a", "1");
+            writer.cli("SET", "a", "1");
             writer.request("WAIT", "1", "0");
             awaitBlocked(client);
             assertThat(client.ask("CLIENT", "LIST").text()).contains(" flags=b ");
@@ -67,14 +66,14 @@ class AcknowledgementTest {
     @Test
     void oneQuestionIsEnoughForAllThatWait() {
         try (LiveServer server = start(LiveServer.Kind.GRANARY); Connection client = server.connect();
-                Wire first = Wire.to(server); Wire second = Wire.to(server);
+                Connection first = Connection.raw(server); Connection second = Connection.raw(server);
                 TestReplica replica = TestReplica.to(server.port()).introduced()) {
             assertThat(replica.ask("PSYNC", "?", "-1")).startsWith("+FULLRESYNC");
             replica.snapshot();
             await().until(() -> info(client, "slave0").contains("state=online"));
-            first.ask("SET", "a", "1");
+            first.cli("SET", "a", "1");
             first.request("WAIT", "1", "0");
-            second.ask("SET", "a", "1");
+            second.cli("SET", "a", "1");
             second.request("WAIT", "1", "0");
             await().until(() -> info(client, "blocked_clients").equals("2"));
             replica.say("REPLCONF", "ACK", "0");
@@ -82,7 +81,7 @@ class AcknowledgementTest {
             assertThat(replica.read(sets.length() + GETACK.length())).isEqualTo(sets + GETACK);
             replica.say("REPLCONF", "ACK", Integer.toString(sets.length()));
             assertThat(first.reply() + second.reply()).isEqualTo("(integer) 1(integer) 1");
-            assertThat(first.ask("SET", "b", "2")).isEqualTo("OK");
+            assertThat(first.cli("SET", "b", "2")).isEqualTo("OK");
             String next = request("SET", "b", "2");
             assertThat(replica.read(next.length())).isEqualTo(next);
         }
@@ -91,21 +90,21 @@ class AcknowledgementTest {
     @ParameterizedTest
     @EitherServer
     void waitTellsHowManyThereAreWhenItsTimeIsOver(LiveServer.Kind kind) {
-        try (LiveServer server = start(kind); Wire writer = Wire.to(server); TestReplica replica = online(server)) {
-            assertThat(writer.ask("WAIT", "1", "0")).as("nothing was written").isEqualTo("(integer) 1");
-            writer.ask("SET", "a", "1");
-            assertThat(writer.ask("WAIT", "0", "0")).isEqualTo("(integer) 0");
-            assertThat(writer.ask("WAIT", "1", "20")).isEqualTo("(integer) 0");
+        try (LiveServer server = start(kind); Connection writer = Connection.raw(server); TestReplica replica = online(server)) {
+            assertThat(writer.cli("WAIT", "1", "0")).as("nothing was written").isEqualTo("(integer) 1");
+            writer.cli("SET", "a", "1");
+            assertThat(writer.cli("WAIT", "0", "0")).isEqualTo("(integer) 0");
+            assertThat(writer.cli("WAIT", "1", "20")).isEqualTo("(integer) 0");
             replica.say("REPLCONF", "ACK", "100000");
-            assertThat(writer.ask("WAIT", "1", "0")).isEqualTo("(integer) 1");
-            assertThat(writer.ask("WAIT", "2", "20")).isEqualTo("(integer) 1");
+            assertThat(writer.cli("WAIT", "1", "0")).isEqualTo("(integer) 1");
+            assertThat(writer.cli("WAIT", "2", "20")).isEqualTo("(integer) 1");
         }
     }
 
     @ParameterizedTest
     @EitherServer
     void whatIsSentBehindWaitWaitsToo(LiveServer.Kind kind) {
-        try (LiveServer server = start(kind); Wire writer = Wire.to(server); TestReplica replica = online(server)) {
+        try (LiveServer server = start(kind); Connection writer = Connection.raw(server); TestReplica replica = online(server)) {
             writer.send(request("SET", "a", "1") + request("WAIT", "1", "0") + request("GET", "a"));
             assertThat(writer.reply()).isEqualTo("OK");
             replica.read(SET.length() + GETACK.length());
@@ -118,11 +117,11 @@ class AcknowledgementTest {
     @ParameterizedTest
     @EitherServer
     void waitInATransactionDoesNotWait(LiveServer.Kind kind) {
-        try (LiveServer server = start(kind); Wire writer = Wire.to(server); TestReplica replica = online(server)) {
-            writer.ask("MULTI");
-            writer.ask("SET", "a", "1");
-            writer.ask("WAIT", "1", "0");
-            assertThat(writer.ask("EXEC")).isEqualTo("1) OK\n2) (integer) 1");
+        try (LiveServer server = start(kind); Connection writer = Connection.raw(server); TestReplica replica = online(server)) {
+            writer.cli("MULTI");
+            writer.cli("SET", "a", "1");
+            writer.cli("WAIT", "1", "0");
+            assertThat(writer.cli("EXEC")).isEqualTo("1) OK\n2) (integer) 1");
             assertThat(replica.read(SET.length())).isEqualTo(SET);
         }
     }
@@ -130,9 +129,9 @@ class AcknowledgementTest {
     @ParameterizedTest
     @EitherServer
     void anOperatorEndsTheWait(LiveServer.Kind kind) {
-        try (LiveServer server = start(kind); Connection client = server.connect(); Wire writer = Wire.to(server)) {
-            writer.ask("SET", "a", "1");
-            String id = writer.ask("CLIENT", "ID").substring("(integer) ".length());
+        try (LiveServer server = start(kind); Connection client = server.connect(); Connection writer = Connection.raw(server)) {
+            writer.cli("SET", "a", "1");
+            String id = writer.cli("CLIENT", "ID").substring("(integer) ".length());
             assertThat(client.ask("CLIENT", "UNBLOCK", id).text()).isEqualTo("0");
             writer.request("WAIT", "1", "0");
             awaitBlocked(client);
@@ -142,7 +141,7 @@ class AcknowledgementTest {
             awaitBlocked(client);
             assertThat(client.ask("CLIENT", "UNBLOCK", id).text()).isEqualTo("1");
             assertThat(writer.reply()).isEqualTo("(integer) 0");
-            assertThat(writer.ask("PING")).isEqualTo("PONG");
+            assertThat(writer.cli("PING")).isEqualTo("PONG");
         }
     }
 
@@ -150,7 +149,7 @@ class AcknowledgementTest {
     @EitherServer
     void aClientThatGoesIsWaitedForNoMore(LiveServer.Kind kind) {
         try (LiveServer server = start(kind); Connection client = server.connect(); TestReplica replica = online(server)) {
-            try (Wire writer = Wire.to(server)) {
+            try (Connection writer = Connection.raw(server)) {
                 writer.request("WAIT", "3", "0");
                 awaitBlocked(client);
             }
@@ -163,11 +162,11 @@ class AcknowledgementTest {
     @ParameterizedTest
     @EitherServer
     void unreasonableArgumentsAreRefused(LiveServer.Kind kind) {
-        try (LiveServer server = start(kind); Wire client = Wire.to(server)) {
-            assertThat(client.ask("WAIT", "x", "0")).isEqualTo("(error) ERR value is not an integer or out of range");
-            assertThat(client.ask("WAIT", "1", "x")).isEqualTo("(error) ERR timeout is not an integer or out of range");
-            assertThat(client.ask("WAIT", "1", "-1")).isEqualTo("(error) ERR timeout is negative");
-            assertThat(client.ask("WAIT", "-5", "0")).isEqualTo("(integer) 0");
+        try (LiveServer server = start(kind); Connection client = Connection.raw(server)) {
+            assertThat(client.cli("WAIT", "x", "0")).isEqualTo("(error) ERR value is not an integer or out of range");
+            assertThat(client.cli("WAIT", "1", "x")).isEqualTo("(error) ERR timeout is not an integer or out of range");
+            assertThat(client.cli("WAIT", "1", "-1")).isEqualTo("(error) ERR timeout is negative");
+            assertThat(client.cli("WAIT", "-5", "0")).isEqualTo("(integer) 0");
         }
     }
 
@@ -175,21 +174,21 @@ class AcknowledgementTest {
     @EitherServer
     void writesNeedReplicasThatAreNear(LiveServer.Kind kind) {
         try (LiveServer server = start(kind, "--min-replicas-to-write", "1", "--min-replicas-max-lag", "10");
-                Connection client = server.connect(); Wire writer = Wire.to(server)) {
-            await().until(() -> writer.ask("SET", "a", "1").equals("(error) NOREPLICAS Not enough good replicas to write."));
-            assertThat(writer.ask("GET", "a")).isEqualTo("(nil)");
+                Connection client = server.connect(); Connection writer = Connection.raw(server)) {
+            await().until(() -> writer.cli("SET", "a", "1").equals("(error) NOREPLICAS Not enough good replicas to write."));
+            assertThat(writer.cli("GET", "a")).isEqualTo("(nil)");
             assertThat(info(client, "min_slaves_good_slaves")).isEqualTo("0");
-            writer.ask("MULTI");
-            assertThat(writer.ask("SET", "a", "1")).startsWith("(error) NOREPLICAS");
-            assertThat(writer.ask("EXEC")).startsWith("(error) EXECABORT");
+            writer.cli("MULTI");
+            assertThat(writer.cli("SET", "a", "1")).startsWith("(error) NOREPLICAS");
+            assertThat(writer.cli("EXEC")).startsWith("(error) EXECABORT");
             try (TestReplica replica = online(server)) {
-                await().until(() -> writer.ask("SET", "a", "1").equals("OK"));
+                await().until(() -> writer.cli("SET", "a", "1").equals("OK"));
                 assertThat(info(client, "min_slaves_good_slaves")).isEqualTo("1");
                 assertThat(replica.read(SET.length())).isEqualTo(SET);
             }
-            await().until(() -> writer.ask("SET", "a", "2").startsWith("(error) NOREPLICAS"));
+            await().until(() -> writer.cli("SET", "a", "2").startsWith("(error) NOREPLICAS"));
             client.ask("CONFIG", "SET", "min-replicas-to-write", "0");
-            assertThat(writer.ask("SET", "a", "2")).isEqualTo("OK");
+            assertThat(writer.cli("SET", "a", "2")).isEqualTo("OK");
         }
     }
 }

@@ -6,16 +6,15 @@ import static io.granary.node.replication.replicas.Primaries.start;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.slots.Slot;
-import io.granary.slots.transcript.CommandLine;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.CommandLine;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -24,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A replica of an older version, which announces no feature level, gets nothing that it does not know. */
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 class OlderReplicasTest {
 
     private static final String[] NEW_COMMAND = {"XADD", "stream", "IDMP", "producer", "1", "*", "field", "value"};
@@ -126,15 +125,15 @@ class OlderReplicasTest {
             try (TestReplica replica = TestReplica.to(node.port()).introduced()) {
                 assertThat(replica.ask("PSYNC", "?", "-1")).startsWith("+FULLRESYNC");
                 replica.snapshot();
-                try (Wire client = Wire.to(port); Wire clusterClient = Wire.to(node.port())) {
-                    assertThat(client.ask("SET", "k", "v")).contains("needs feature level").contains("127.0.0.1:4711");
-                    assertThat(client.ask("EVAL", "return redis.call('SET', 'k', 'v')", "0")).contains("needs feature level");
-                    assertThat(client.ask("GET", "k")).isEqualTo("(nil)");
-                    assertThat(clusterClient.ask("SET", "k", "v")).isEqualTo("OK");
+                try (Connection client = Connection.raw(port); Connection clusterClient = Connection.raw(node.port())) {
+                    assertThat(client.cli("SET", "k", "v")).contains("needs feature level").contains("127.0.0.1:4711");
+                    assertThat(client.cli("EVAL", "return redis.call('SET', 'k', 'v')", "0")).contains("needs feature level");
+                    assertThat(client.cli("GET", "k")).isEqualTo("(nil)");
+                    assertThat(clusterClient.cli("SET", "k", "v")).isEqualTo("OK");
                 }
             }
-            try (Wire client = Wire.to(port); TestReplica replica = TestReplica.to(node.port()).introduced()) {
-                assertThat(client.ask("SET", "k", "v")).isEqualTo("OK");
+            try (Connection client = Connection.raw(port); TestReplica replica = TestReplica.to(node.port()).introduced()) {
+                assertThat(client.cli("SET", "k", "v")).isEqualTo("OK");
                 assertThat(replica.ask("PSYNC", "?", "-1"))
                         .startsWith("-NOMASTERLINK This master has keys or clients of the standalone server");
             }

@@ -3,7 +3,7 @@ package io.granary.node.replication.replicas;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.LiveServer;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
 

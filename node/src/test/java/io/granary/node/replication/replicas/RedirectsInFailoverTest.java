@@ -4,10 +4,10 @@ import static io.granary.node.replication.replicas.Primaries.info;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
+import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Clients that follow redirects (CLIENT CAPA) while FAILOVER changes the primary. */
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 class RedirectsInFailoverTest {
 
     /** The next primary is still a replica, and would send the client back. */

@@ -6,12 +6,12 @@ import static io.granary.node.replication.replicas.TestReplica.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
+import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LateClock;
 import io.granary.node.kit.TestNode;
 import io.granary.node.problem.Reported;
 import io.granary.node.simulation.Simulated;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** When a node disconnects slow or silent replicas, and what it does while all replicas are idle or gone. */
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 class ReplicaLimitsTest {
 
     private static TestNode start(String... directives) {

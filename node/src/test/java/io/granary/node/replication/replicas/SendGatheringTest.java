@@ -2,7 +2,7 @@ package io.granary.node.replication.replicas;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Patience;
+import io.granary.node.kit.GenerousWaits;
 import io.netty.buffer.ByteBufUtil;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 @EnabledOnOs(OS.LINUX)
 class SendGatheringTest {
 

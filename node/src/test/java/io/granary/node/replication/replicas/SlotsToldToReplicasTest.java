@@ -3,8 +3,8 @@ package io.granary.node.replication.replicas;
 import static io.granary.node.replication.replicas.TestReplica.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.kit.LiveServer;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Test;
 
 /** A primary sends CLUSTER SETSLOT to its replicas before it runs the command itself. */
@@ -25,10 +25,10 @@ class SlotsToldToReplicasTest {
     @Test
     void whoNamesATimeoutIsRefusedWhereNoReplicaConfirmsInTime() {
         try (LiveServer server = Primaries.start(LiveServer.Kind.GRANARY, "--cluster-enabled", "yes");
-                Wire client = Wire.to(server)) {
-            client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+                Connection client = Connection.raw(server)) {
+            client.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
             try (TestReplica replica = ofValkey(server)) {
-                assertThat(client.ask("CLUSTER", "SETSLOT", "7", "STABLE", "TIMEOUT", "50"))
+                assertThat(client.cli("CLUSTER", "SETSLOT", "7", "STABLE", "TIMEOUT", "50"))
                         .isEqualTo("(error) NOREPLICAS Not enough good replicas to write.");
                 client.request("CLUSTER", "SETSLOT", "7", "STABLE", "TIMEOUT", "30000");
                 assertThat(replica.read(TOLD.length())).isEqualTo(TOLD);

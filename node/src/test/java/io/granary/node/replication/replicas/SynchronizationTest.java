@@ -8,18 +8,18 @@ import static io.granary.node.replication.replicas.TestReplica.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
 import io.granary.node.kit.EitherServer;
+import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Full and partial syncs of replicas, on redis-server and on Granary. */
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 class SynchronizationTest {
 
     private static final String UNKNOWN = "0123456789012345678901234567890123456789";

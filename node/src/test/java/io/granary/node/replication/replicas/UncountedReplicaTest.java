@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.node.simulation.Simulated;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 

@@ -3,19 +3,19 @@ package io.granary.node.features.following.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.features.following.SlotMoves;
+import io.granary.node.kit.GenerousWaits;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.NewerServer;
+import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.EachOldServer;
-import io.granary.slots.transcript.Connection;
-import io.granary.slots.transcript.NewerServer;
-import io.granary.slots.transcript.RedisServer;
 import io.granary.slots.transcript.SampleValues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A cluster follows another cluster, which has other shards. */
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 class FollowClusterTest {
 
     private static final Duration LONG = Duration.ofSeconds(90);

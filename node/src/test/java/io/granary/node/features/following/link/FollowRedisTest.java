@@ -4,17 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.GenerousWaits;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
+import io.granary.slots.kit.CommandLine;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.EachOldServer;
-import io.granary.slots.transcript.CommandLine;
-import io.granary.slots.transcript.Connection;
 import io.granary.slots.transcript.RandomWrites;
-import io.granary.slots.transcript.RedisServer;
 import io.granary.slots.transcript.SampleValues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A cluster follows a real redis-server. */
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 @Tag("system")
 class FollowRedisTest {
 

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeId;
-import io.granary.node.conformance.Patience;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.features.following.SlotMoves;
+import io.granary.node.kit.GenerousWaits;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
+import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.EachOldServer;
-import io.granary.slots.transcript.Connection;
-import io.granary.slots.transcript.RedisServer;
 import io.granary.slots.transcript.SampleValues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Every change of the source arrives once and in order, whatever fails meanwhile. */
-@ExtendWith(Patience.class)
+@ExtendWith(GenerousWaits.class)
 @Tag("soak")
 class FollowThroughFailuresTest {
 

@@ -1,7 +1,7 @@
 package io.granary.node.features.following.link;
 
-import io.granary.slots.transcript.NewerServer;
-import io.granary.slots.transcript.RedisServer;
+import io.granary.slots.kit.NewerServer;
+import io.granary.slots.kit.RedisServer;
 
 /** The servers that these tests follow. Their sample values need Redis 7, so only the tests in {@code tools} follow Redis 6.2. */
 enum FollowedProgram {

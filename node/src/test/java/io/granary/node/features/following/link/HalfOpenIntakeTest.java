@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
@@ -24,13 +25,13 @@ final class HalfOpenIntakeTest {
         try (EmbeddedCluster server = EmbeddedCluster.unformed(1, "--cluster-enabled", "no")) {
             Simulation.outside().enter();
             EmbeddedNode source = server.node(0);
-            SourceNode.ask(source, "SET", "key", "value");
-            SourceNode.ask(source, "CONFIG", "SET", "rdb-key-save-delay", "3000000");
+            OneRequest.ask(source, "SET", "key", "value");
+            OneRequest.ask(source, "CONFIG", "SET", "rdb-key-save-delay", "3000000");
             try (EmbeddedCluster cluster = EmbeddedCluster.start(1)) {
-                SourceNode.ask(source, "BGSAVE");
-                SourceNode.ask(cluster.node(0), "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source.port()));
-                await().until(() -> SourceNode.ask(source, "INFO", "stats").contains("sync_full:1"));
-                assertThat(SourceNode.ask(source, "INFO", "persistence")).contains("rdb_bgsave_in_progress:1");
+                OneRequest.ask(source, "BGSAVE");
+                OneRequest.ask(cluster.node(0), "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(source.port()));
+                await().until(() -> OneRequest.ask(source, "INFO", "stats").contains("sync_full:1"));
+                assertThat(OneRequest.ask(source, "INFO", "persistence")).contains("rdb_bgsave_in_progress:1");
 
                 machine.kill(true, source::stop);
                 machine.run(source::start);

@@ -1,7 +1,7 @@
 package io.granary.node.features.following.link;
 
-import static io.granary.node.features.following.link.SourceNode.ask;
 import static io.granary.node.features.following.link.SourceNode.status;
+import static io.granary.node.kit.OneRequest.ask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 

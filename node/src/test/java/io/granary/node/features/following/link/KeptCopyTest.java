@@ -1,15 +1,15 @@
 package io.granary.node.features.following.link;
 
-import static io.granary.node.features.following.link.SourceNode.ask;
 import static io.granary.node.features.following.link.SourceNode.status;
+import static io.granary.node.kit.OneRequest.ask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.features.following.ReservedNames;
 import io.granary.node.simulation.Simulated;
+import io.granary.slots.kit.Connection;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.stream.IntStream;
@@ -71,7 +71,7 @@ class KeptCopyTest {
     }
 
     private void inDatabase(int database, String... request) {
-        try (Wire wire = Wire.to(source.port())) {
+        try (Connection wire = Connection.raw(source.port())) {
             wire.request("SELECT", Integer.toString(database)).frame();
             assertThat(wire.request(request).frame().isError()).isFalse();
         }

@@ -7,7 +7,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.features.following.SlotMoves;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.SlotTags;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
 

@@ -1,7 +1,7 @@
 package io.granary.node.features.following.link;
 
-import static io.granary.node.features.following.link.SourceNode.ask;
 import static io.granary.node.features.following.link.SourceNode.status;
+import static io.granary.node.kit.OneRequest.ask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,7 +9,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.SlotTags;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;

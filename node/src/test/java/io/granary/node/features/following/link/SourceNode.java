@@ -3,12 +3,12 @@ package io.granary.node.features.following.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.kit.TestNode;
 import io.granary.resp.Frame;
-import io.granary.slots.transcript.Connection;
+import io.granary.slots.kit.Connection;
 import io.granary.slots.transcript.SampleValues;
 import java.time.Duration;
 import java.util.Map;
@@ -26,15 +26,8 @@ record SourceNode(TestNode node, Connection client) implements AutoCloseable {
         return new SourceNode(node, node.connect());
     }
 
-    /** The reply of a node of the cluster. */
-    static String ask(EmbeddedNode node, String... request) {
-        try (Wire wire = Wire.to(node.port())) {
-            return wire.request(request).frame().text();
-        }
-    }
-
     static String status(EmbeddedNode node) {
-        return ask(node, "CLUSTER", "FOLLOW", "STATUS");
+        return OneRequest.ask(node, "CLUSTER", "FOLLOW", "STATUS");
     }
 
     Frame ask(String... request) {
@@ -47,7 +40,7 @@ record SourceNode(TestNode node, Connection client) implements AutoCloseable {
     }
 
     void followWith(EmbeddedCluster cluster) {
-        assertThat(ask(cluster.node(0), "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(node.port()))).isEqualTo("OK");
+        assertThat(OneRequest.ask(cluster.node(0), "CLUSTER", "FOLLOW", "START", "127.0.0.1", Integer.toString(node.port()))).isEqualTo("OK");
     }
 
     /** Waits until the copy is complete, and the primaries have the present values of this node. They need {@code DEBUG}. */

@@ -1,49 +1,38 @@
-package io.granary.node.waiting;
+package io.granary.node.kit;
 
-import io.granary.node.conformance.Wire;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster client that repeats one request, each time with the next argument. It follows redirects, and tries another node after an
- * error. It never repeats a request that may already have run.
+ * A cluster client that follows redirects, and tries another node after an error. It never repeats a request that may already have
+ * run, and waits for a reply without a limit. Only one thread may use it, but another thread may close it.
  */
-final class QueueWorker implements AutoCloseable {
+public final class RedirectedClient implements AutoCloseable {
 
     private static final long PAUSE_NANOS = 10_000_000;
 
     private final EmbeddedCluster cluster;
-    private volatile @Nullable Wire connection;
+    private volatile @Nullable Connection connection;
     private volatile boolean closed;
 
-    QueueWorker(EmbeddedCluster cluster) {
+    public RedirectedClient(EmbeddedCluster cluster) {
         this.cluster = cluster;
     }
 
-    /** Takes elements from a queue, and passes each one to {@code told}, until this client is closed. */
-    void take(String queue, Consumer<String> told) {
-        while (!closed) {
-            Frame reply = ask("BLPOP", queue, "0");
-            if (reply != null) {
-                told.accept(reply.items().getLast().text());
-            }
-        }
-    }
-
-    /** Adds an element to a queue. Returns whether the node has acknowledged it. */
-    boolean add(String queue, String element) {
-        return ask("RPUSH", queue, element) != null;
+    public boolean isClosed() {
+        return closed;
     }
 
     /** The reply of the node that owns the key; null if the client cannot know whether the request has run. */
-    private @Nullable Frame ask(String... request) {
+    public @Nullable Frame ask(String... request) {
         while (!closed) {
             try {
                 Frame reply = connected().request(request).frame();
@@ -59,18 +48,23 @@ final class QueueWorker implements AutoCloseable {
         return null;
     }
 
-    private Wire connected() {
-        while (connection == null) {
+    private Connection connected() {
+        Connection current = connection;
+        while (current == null) {
             List<EmbeddedNode> running = cluster.nodes().stream().filter(EmbeddedNode::isRunning).toList();
+            if (running.isEmpty()) {
+                throw new UncheckedIOException(new IOException("no node is running"));
+            }
             connect(running.get(ThreadLocalRandom.current().nextInt(running.size())).port());
+            current = connection;
         }
-        return connection;
+        return current;
     }
 
     private void connect(int port) {
         disconnect();
         try {
-            connection = Wire.patient(port);
+            connection = Connection.raw(port).timeoutMs(0);
         } catch (UncheckedIOException _) {
             LockSupport.parkNanos(PAUSE_NANOS);
         }
@@ -80,14 +74,14 @@ final class QueueWorker implements AutoCloseable {
     private void follow(String error) {
         if (error.startsWith("MOVED ") || error.startsWith("ASK ")) {
             connect(Integer.parseInt(error.substring(error.lastIndexOf(':') + 1)));
-        } else if (!closed) {
+        } else {
             LockSupport.parkNanos(PAUSE_NANOS);
             disconnect();
         }
     }
 
     private void disconnect() {
-        Wire former = connection;
+        Connection former = connection;
         connection = null;
         if (former != null) {
             former.close();

@@ -1,11 +1,11 @@
-package io.granary.node.conformance;
+package io.granary.slots.kit;
 
-import io.granary.node.kit.LiveServer;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
 import io.granary.resp.FrameDecoder;
 import io.granary.resp.ProtocolException;
 import io.granary.resp.RequestEncoder;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -14,64 +14,76 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** A client that can send any bytes, and reads only when the test wants it to. */
-public final class Wire implements AutoCloseable {
+/** The client of the tests, for Granary and for other servers. It can send any bytes, and reads only when the test wants it to. */
+public final class Connection implements Conversation {
 
     private static final int REPLY_MS_MAX = 30_000;
+    private static final String REDIS_VERSION = "redis_version:";
+    private static final String VALKEY_VERSION = "valkey_version:";
 
     private final Socket socket;
     private final FrameDecoder decoder = new FrameDecoder();
-    private final byte[] received = new byte[64 * 1024];
+    private final byte[] received;
 
-    private Wire(Socket socket) {
+    /** The reply to INFO SERVER; null until it is needed. */
+    private @Nullable String info;
+
+    private Connection(Socket socket, int readBytes) {
         this.socket = socket;
+        received = new byte[readBytes];
     }
 
-    /** A client on a connection that the test has opened, such as one with TLS. */
-    public static Wire over(Socket socket) throws SocketException {
-        socket.setSoTimeout(REPLY_MS_MAX);
-        return new Wire(socket);
-    }
-
-    public static Wire to(LiveServer server) {
-        return to(server.port());
-    }
-
-    public static Wire to(int port) {
-        return to(port, 0);
-    }
-
-    /** A client that waits for a reply without a time limit. */
-    public static Wire patient(int port) {
-        Wire wire = to(port);
+    /** Connects, and asks the server for its version. So this method fails unless the server answers. */
+    public static Connection to(int port) throws IOException {
+        Socket socket = new Socket();
         try {
-            wire.socket.setSoTimeout(0);
+            Connection connection = new Connection(connect(socket, InetAddress.getLoopbackAddress(), port), 16 * 1024);
+            connection.version();
+            return connection;
+        } catch (UncheckedIOException e) {
+            socket.close();
+            throw e.getCause();
+        }
+    }
+
+    /** Connects, and sends nothing: for a server with a password, and for tests that count requests. */
+    public static Connection raw(int port) {
+        return raw(InetAddress.getLoopbackAddress(), port);
+    }
+
+    public static Connection raw(Listening server) {
+        return raw(server.port());
+    }
+
+    public static Connection raw(InetAddress host, int port) {
+        return over(connect(new Socket(), host, port));
+    }
+
+    /** A raw client with a receive buffer of this size, as far as the operating system allows it. */
+    public static Connection raw(int port, int receiveBytes) {
+        Socket socket = new Socket();
+        try {
+            socket.setReceiveBufferSize(receiveBytes);
         } catch (SocketException e) {
             throw new UncheckedIOException(e);
         }
-        return wire;
+        return over(connect(socket, InetAddress.getLoopbackAddress(), port));
     }
 
-    public static Wire to(InetAddress host, int port) {
-        return to(host, port, 0);
+    /** A raw client on a connection that the test has opened, such as one with TLS. */
+    public static Connection over(Socket socket) {
+        return new Connection(socket, 64 * 1024).timeoutMs(REPLY_MS_MAX);
     }
 
-    /** A client with a receive buffer of this size, as far as the operating system allows it. With 0, the system chooses the size. */
-    public static Wire to(int port, int receiveBytes) {
-        return to(InetAddress.getLoopbackAddress(), port, receiveBytes);
-    }
-
-    private static Wire to(InetAddress host, int port, int receiveBytes) {
-        Socket socket = new Socket();
+    private static Socket connect(Socket socket, InetAddress host, int port) {
         try {
-            if (receiveBytes > 0) {
-                socket.setReceiveBufferSize(receiveBytes);
-            }
             socket.connect(new InetSocketAddress(host, port), REPLY_MS_MAX);
             socket.setSoTimeout(REPLY_MS_MAX);
             socket.setTcpNoDelay(true);
-            return new Wire(socket);
+            return socket;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -83,11 +95,11 @@ public final class Wire implements AutoCloseable {
     }
 
     /** Sends a text. Each character is one byte. */
-    public Wire send(String text) {
+    public Connection send(String text) {
         return send(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    public Wire send(byte[] bytes) {
+    public Connection send(byte[] bytes) {
         try {
             socket.getOutputStream().write(bytes);
             return this;
@@ -97,13 +109,31 @@ public final class Wire implements AutoCloseable {
     }
 
     /** Sends a request. */
-    public Wire request(String... arguments) {
+    public Connection request(String... arguments) {
         return send(RequestEncoder.encode(arguments));
     }
 
     /** Sends a request, and returns the reply as redis-cli would print it. */
-    public String ask(String... arguments) {
+    public String cli(String... arguments) {
         return request(arguments).reply();
+    }
+
+    /** Sends a request of texts, and returns the reply. */
+    public Frame ask(String... arguments) {
+        return request(arguments).frame();
+    }
+
+    @Override
+    public Frame ask(List<byte[]> arguments) {
+        return send(RequestEncoder.encode(arguments.toArray(byte[][]::new))).frame();
+    }
+
+    @Override
+    public List<Frame> askAll(List<List<byte[]>> requests) {
+        ByteArrayOutputStream pipeline = new ByteArrayOutputStream();
+        requests.forEach(request -> pipeline.writeBytes(RequestEncoder.encode(request.toArray(byte[][]::new))));
+        send(pipeline.toByteArray());
+        return requests.stream().map(_ -> frame()).toList();
     }
 
     /** The next reply as redis-cli would print it. */
@@ -148,13 +178,15 @@ public final class Wire implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } finally {
-            restoreTimeout();
+            timeoutMs(REPLY_MS_MAX);
         }
     }
 
-    private void restoreTimeout() {
+    /** Sets how long the client waits for a reply; with 0, there is no limit. */
+    public Connection timeoutMs(int ms) {
         try {
-            socket.setSoTimeout(REPLY_MS_MAX);
+            socket.setSoTimeout(ms);
+            return this;
         } catch (SocketException e) {
             throw new UncheckedIOException(e);
         }
@@ -197,6 +229,44 @@ public final class Wire implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    @Override
+    public void resp3(boolean on) {
+        ask("HELLO", on ? "3" : "2");
+    }
+
+    @Override
+    public void configure(String directive, String value) {
+        Frame reply = ask("CONFIG", "SET", directive, value);
+        if (reply.isError()) {
+            throw new IllegalStateException("CONFIG SET " + directive + " " + value + ": " + CliText.of(reply));
+        }
+    }
+
+    private String info() {
+        if (info == null) {
+            info = ask("INFO", "server").text();
+        }
+        return info;
+    }
+
+    @Override
+    public String version() {
+        String field = isValkey() ? VALKEY_VERSION : REDIS_VERSION;
+        String line = info().lines().filter(each -> each.startsWith(field)).findFirst().orElseThrow();
+        String[] numbers = line.substring(field.length()).strip().split("\\.");
+        return numbers[0] + "." + numbers[1];
+    }
+
+    @Override
+    public boolean isValkey() {
+        return info().contains(VALKEY_VERSION);
+    }
+
+    @Override
+    public boolean isGranary() {
+        return info().contains("granary_version:");
     }
 
     @Override

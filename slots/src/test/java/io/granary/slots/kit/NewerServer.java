@@ -1,4 +1,4 @@
-package io.granary.slots.transcript;
+package io.granary.slots.kit;
 
 import io.granary.slots.tier.Programs;
 

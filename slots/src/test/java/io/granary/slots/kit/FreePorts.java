@@ -1,4 +1,4 @@
-package io.granary.slots.transcript;
+package io.granary.slots.kit;
 
 import java.io.IOException;
 import java.net.InetAddress;
