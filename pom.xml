@@ -105,6 +105,10 @@
     <granary.tier>verify</granary.tier>
     <granary.tags>!system &amp; !soak</granary.tags>
     <granary.seed>1</granary.seed>
+    <!-- JUnit interrupts a test after this time, unless the test has its own @Timeout. tools/test reads the first such line. -->
+    <granary.test.timeout>10m</granary.test.timeout>
+    <!-- For a test that an interrupt does not end: the seconds for all tests of one JVM, or 0 for no limit. -->
+    <granary.test.jvm-seconds>3600</granary.test.jvm-seconds>
   </properties>
 
   <dependencyManagement>
@@ -451,7 +455,10 @@
             <systemPropertyVariables>
               <granary.tier>${granary.tier}</granary.tier>
               <granary.seed>${granary.seed}</granary.seed>
+              <junit.jupiter.execution.timeout.default>${granary.test.timeout}</junit.jupiter.execution.timeout.default>
+              <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
             </systemPropertyVariables>
+            <forkedProcessTimeoutInSeconds>${granary.test.jvm-seconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
             <runOrder>alphabetical</runOrder>
           </configuration>
@@ -759,7 +766,18 @@
       </build>
     </profile>
     <profile>
-      <!-- ./mvnw verify -Psoak: large data, further stories, and the tests with random input again, with a new seed. -->
+      <!-- With -Dgranary.seeds=N, a test may take any time. -->
+      <id>many-seeds</id>
+      <activation>
+        <property><name>granary.seeds</name></property>
+      </activation>
+      <properties>
+        <granary.test.timeout>365d</granary.test.timeout>
+        <granary.test.jvm-seconds>0</granary.test.jvm-seconds>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Large data, further stories, and the tests with random input again, with a new seed. .ci/soak runs a part of it. -->
       <id>soak</id>
       <properties>
         <granary.test.heap>6g</granary.test.heap>
@@ -768,6 +786,8 @@
         <granary.test.options>-XX:+TieredCompilation</granary.test.options>
         <granary.test.one-jvm>-XX:+TieredCompilation</granary.test.one-jvm>
         <granary.test.one-heap>6g</granary.test.one-heap>
+        <granary.test.timeout>365d</granary.test.timeout>
+        <granary.test.jvm-seconds>0</granary.test.jvm-seconds>
         <granary.tier>soak</granary.tier>
         <granary.tags>soak | seeded | each-server | promise</granary.tags>
         <maven.build.timestamp.format>yyMMddHHmmss</maven.build.timestamp.format>
