@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicaSettings;
+import io.granary.slots.tier.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -29,7 +30,7 @@ final class ExclusionSimulationTest {
     private int primaries;
 
     static LongStream seeds() {
-        return Seeds.first(SEEDS_OF_A_BUILD);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
     }
 
     /** Safety must not depend on the verdict that a replica is silent, so some primaries reach it far too early. */

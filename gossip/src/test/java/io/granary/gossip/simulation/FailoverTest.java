@@ -6,6 +6,7 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.OperatorRequest.FailoverKind;
 import io.granary.gossip.Output;
+import io.granary.slots.tier.Seeds;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -30,7 +31,7 @@ final class FailoverTest {
     private final Set<String> asked = new HashSet<>();
 
     static LongStream seeds() {
-        return Seeds.first(SEEDS_OF_A_BUILD);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
     }
 
     /** Starts three primaries, n1 to n3, and their replicas: n4 and n7 replicate n1, and n5 and n8 replicate n2. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.slots.Slot;
+import io.granary.slots.tier.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -23,13 +24,14 @@ final class HandOverSimulationTest {
     private static final int SEEDS_OF_A_BUILD = 12;
 
     static LongStream seeds() {
-        return Seeds.firstAnd(
+        return Seeds.ofSimulation(
                 SEEDS_OF_A_BUILD, 98, 128, 139, 144, 167, 212, 269, 276, 292, 397, 542, 554, 564, 702, 766, 802, 982, 1177,
                 1235, 1238, 1348, 1356, 1461, 1724, 1874, 1957, 2003, 2278, 2413, 261226111512L);
     }
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("either")
     void slotsMoveWholeOrNotAtAll(long seed) {
         Simulation simulation = new Simulation(seed);
         RandomGenerator random = simulation.random();

@@ -1,6 +1,7 @@
 package io.granary.gossip.simulation;
 
 import io.granary.gossip.OperatorRequest;
+import io.granary.slots.tier.Seeds;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +19,7 @@ final class JoinSimulationTest {
     private static final long ASK_MS = 200;
 
     static LongStream seeds() {
-        return Seeds.first(SEEDS_OF_A_BUILD);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
     }
 
     @ParameterizedTest(name = "seed {0}")

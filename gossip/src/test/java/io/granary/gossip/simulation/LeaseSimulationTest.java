@@ -2,6 +2,7 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.slots.tier.Seeds;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,18 +20,19 @@ final class LeaseSimulationTest {
     private static final int SEEDS_OF_MOVING_NODES = 6;
 
     static LongStream seeds() {
-        return Seeds.firstAnd(
+        return Seeds.ofSimulation(
                 SEEDS_OF_A_BUILD, 662, 1960, 2129, 2284, 2390, 2434, 2502, 3243, 3337, 4144, 4420, 4473);
     }
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("either")
     void clientsAreToldTheTruth(long seed) {
         mistreat(seed);
     }
 
     static LongStream seedsOfMovingNodes() {
-        return Seeds.first(SEEDS_OF_MOVING_NODES);
+        return Seeds.ofSimulation(SEEDS_OF_MOVING_NODES);
     }
 
     @ParameterizedTest(name = "seed {0}")

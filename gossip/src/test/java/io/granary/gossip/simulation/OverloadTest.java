@@ -3,6 +3,7 @@ package io.granary.gossip.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.NodeFlag;
+import io.granary.slots.tier.Seeds;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,7 +18,7 @@ final class OverloadTest {
     private static final int OVERLOAD_S = 60;
 
     static LongStream seeds() {
-        return Seeds.first(4);
+        return Seeds.ofSimulation(4);
     }
 
     @ParameterizedTest(name = "seed {0}")

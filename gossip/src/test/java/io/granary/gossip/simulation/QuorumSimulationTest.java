@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicaSettings;
+import io.granary.slots.tier.Seeds;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -25,7 +26,7 @@ final class QuorumSimulationTest {
     private static final int ENDS = 16;
 
     static LongStream seeds() {
-        return Seeds.first(SEEDS_OF_A_BUILD);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
     }
 
     @ParameterizedTest(name = "seed {0}")

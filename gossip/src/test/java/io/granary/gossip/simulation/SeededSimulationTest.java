@@ -2,6 +2,7 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.slots.tier.Seeds;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -15,7 +16,7 @@ final class SeededSimulationTest {
     private static final int SEEDS_OF_A_BUILD = 24;
 
     static LongStream seeds() {
-        return Seeds.first(SEEDS_OF_A_BUILD);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
     }
 
     @ParameterizedTest(name = "seed {0}")

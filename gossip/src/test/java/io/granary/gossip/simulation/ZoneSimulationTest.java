@@ -6,6 +6,7 @@ import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicaSettings;
+import io.granary.slots.tier.Seeds;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -28,7 +29,7 @@ final class ZoneSimulationTest {
     private static final int VIEW_MS = 2000;
 
     static LongStream seeds() {
-        return Seeds.first(SEEDS_OF_A_BUILD);
+        return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -7,6 +7,9 @@ public final class Seeds {
 
     private static final long FIRST = Long.getLong("granary.seed", 1);
 
+    /** Soak plays so many times the seeds of a simulation. */
+    private static final int SIMULATION_FACTOR = 30;
+
     static {
         System.out.println("granary.seed=" + FIRST);
     }
@@ -25,5 +28,21 @@ public final class Seeds {
     /** Consecutive seeds from the first one on. The soak run has more of them. */
     public static long[] of(int usual, int inSoak) {
         return LongStream.range(FIRST, FIRST + Integer.getInteger("granary.seeds", Tier.size(usual, inSoak))).toArray();
+    }
+
+    /** The seeds of a simulation of the cluster protocol. */
+    public static LongStream ofSimulation(int usual) {
+        return LongStream.of(of(usual, SIMULATION_FACTOR * usual));
+    }
+
+    /**
+     * As {@link #ofSimulation(int)}, for a test with the tag {@code either}. The tier system plays the seeds that have found a bug instead. A
+     * developer who chooses no seed gets both.
+     */
+    public static LongStream ofSimulation(int usual, long... findings) {
+        if (Tier.current() == Tier.SYSTEM) {
+            return LongStream.of(findings);
+        }
+        return Long.getLong("granary.seed") == null ? LongStream.concat(ofSimulation(usual), LongStream.of(findings)) : ofSimulation(usual);
     }
 }
