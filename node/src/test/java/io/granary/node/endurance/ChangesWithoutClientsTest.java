@@ -37,7 +37,7 @@ class ChangesWithoutClientsTest {
     /** An operator sees the end of an undo, and repeats it no more. */
     @Simulated
     void keysThatAnUndoHasBroughtBackOutliveACrash(@TempDir Path folder) throws IOException, StartFailure {
-        try (TrialNode node = new TrialNode(folder, List.of("--appendonly", "yes"))) {
+        try (KillableNode node = new KillableNode(folder, List.of("--appendonly", "yes"))) {
             node.start();
             try (Connection client = node.connect()) {
                 client.ask("EVAL", FILL, "1", "key:");
@@ -67,7 +67,7 @@ class ChangesWithoutClientsTest {
     /** The other server has the key now, and may change it. */
     @Simulated
     void aKeyThatHasLeftWithMigrateDoesNotComeBackWithACrash(@TempDir Path folder, @TempDir Path other) throws IOException, StartFailure {
-        try (TrialNode node = new TrialNode(folder, List.of("--appendonly", "yes")); TrialNode target = new TrialNode(other, List.of())) {
+        try (KillableNode node = new KillableNode(folder, List.of("--appendonly", "yes")); KillableNode target = new KillableNode(other, List.of())) {
             node.start();
             target.start();
             try (Connection client = node.connect()) {

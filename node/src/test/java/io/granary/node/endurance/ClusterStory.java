@@ -38,7 +38,7 @@ final class ClusterStory {
     private static final long STEPS_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
 
     private final Conditions conditions;
-    private final TrialCluster cluster;
+    private final PlayCluster cluster;
     private final Director director;
     private final List<Feature> features;
     private final int restMsMax;
@@ -56,7 +56,7 @@ final class ClusterStory {
         if (Simulation.isRunning()) {
             GossipWatch.begin(this::note);
         }
-        cluster = new TrialCluster(conditions, features.stream().flatMap(feature -> feature.directives().stream()).toList());
+        cluster = new PlayCluster(conditions, features.stream().flatMap(feature -> feature.directives().stream()).toList());
         director = new Director(cluster);
     }
 

@@ -1,6 +1,6 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.TrialCluster.ask;
+import static io.granary.node.endurance.PlayCluster.ask;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulation;
@@ -18,7 +18,7 @@ final class Director {
     private static final double LOST_SHARE = 0.1;
     private static final int FAULTS_PER_LONG_FAULT = 8;
 
-    private final TrialCluster cluster;
+    private final PlayCluster cluster;
     private final Course course;
     private final int nodeTimeoutMs;
     private final Turns turns;
@@ -28,7 +28,7 @@ final class Director {
     /** Null in real time. */
     private final Moments moments;
 
-    Director(TrialCluster cluster) {
+    Director(PlayCluster cluster) {
         this.cluster = cluster;
         course = cluster.conditions().course();
         nodeTimeoutMs = cluster.conditions().nodeTimeoutMs();
@@ -195,7 +195,7 @@ final class Director {
     /** Kills the node as soon as each write is also on another one. Does nothing if that takes too long. */
     private void restartInStep(int port) {
         silences.withoutReplacements(() -> {
-            if (cluster.await(TrialCluster.WAIT_SECONDS, () -> cluster.health().isReplicated())) {
+            if (cluster.await(PlayCluster.WAIT_SECONDS, () -> cluster.health().isReplicated())) {
                 restart(port, false);
             }
         });

@@ -82,7 +82,7 @@ final class DurableNode {
 
     /** Returns the reply; an empty text if the node has ended. */
     String ask(String... words) {
-        return TrialCluster.ask(port(), words);
+        return PlayCluster.ask(port(), words);
     }
 
     boolean accepts(String... words) {

@@ -42,9 +42,9 @@ class EndOfMoveTest {
                 machine.clock(), disks.computeIfAbsent(port, _ -> new TrialDisk()), networkOf(port), machine.isPublic(), null)));
         source = cluster.node(0);
         target = cluster.node(1);
-        assertThat(TrialCluster.ask(source.port(), "SET", "{b}", "1")).isEqualTo("OK");
+        assertThat(PlayCluster.ask(source.port(), "SET", "{b}", "1")).isEqualTo("OK");
         int begun = Simulation.lines().size();
-        assertThat(TrialCluster.ask(source.port(), "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.id().hex()))
+        assertThat(PlayCluster.ask(source.port(), "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.id().hex()))
                 .isEqualTo("OK");
         awaitLine(begun, "Claiming slots");
         deaf = source.port();
@@ -60,7 +60,7 @@ class EndOfMoveTest {
         disks.get(source.port()).full(true);
         awaitState("success");
         assertThat(source.view().isMine(3300)).as("the source has not heard the claim").isTrue();
-        assertThat(TrialCluster.ask(target.port(), "GET", "{b}")).isEqualTo("1");
+        assertThat(PlayCluster.ask(target.port(), "GET", "{b}")).isEqualTo("1");
     }
 
     @Simulated
@@ -70,11 +70,11 @@ class EndOfMoveTest {
         target.stop();
         deaf = 0;
         for (EmbeddedNode node : List.of(source, cluster.node(2))) {
-            assertThat(TrialCluster.ask(node.port(), "CONFIG", "SET", "cluster-require-full-coverage", "no")).isEqualTo("OK");
-            assertThat(TrialCluster.ask(node.port(), "CLUSTER", "FORGET", id)).isEqualTo("OK");
+            assertThat(PlayCluster.ask(node.port(), "CONFIG", "SET", "cluster-require-full-coverage", "no")).isEqualTo("OK");
+            assertThat(PlayCluster.ask(node.port(), "CLUSTER", "FORGET", id)).isEqualTo("OK");
         }
         awaitState("failed");
-        assertThat(TrialCluster.ask(source.port(), "INCR", "{b}")).isEqualTo("2");
+        assertThat(PlayCluster.ask(source.port(), "INCR", "{b}")).isEqualTo("2");
     }
 
     private void awaitState(String state) {

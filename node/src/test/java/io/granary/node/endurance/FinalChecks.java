@@ -1,6 +1,6 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.TrialCluster.ask;
+import static io.granary.node.endurance.PlayCluster.ask;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulation;
@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** What must hold for the nodes of a cluster at the end of each play. Each check returns what is wrong, or null. */
-record FinalChecks(TrialCluster cluster) {
+record FinalChecks(PlayCluster cluster) {
 
     /** With {@code appendfsync everysec}, a write is on the disk after this time. */
     private static final int SYNCED_MS = 2500;
@@ -31,7 +31,7 @@ record FinalChecks(TrialCluster cluster) {
 
     /** Each replica has the data of its primary. */
     String compareReplicas() {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TrialCluster.WAIT_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PlayCluster.WAIT_SECONDS);
         for (int replica : cluster.members()) {
             for (int attempt = 0; !equalsItsPrimary(replica); attempt++) {
                 if (System.nanoTime() - deadline > 0) {

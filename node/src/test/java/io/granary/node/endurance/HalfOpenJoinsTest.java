@@ -19,13 +19,13 @@ class HalfOpenJoinsTest {
     private static final int SETTLE_MS = 1000;
     private static final int DOWN_MS = 100;
 
-    private TrialCluster cluster;
+    private PlayCluster cluster;
     /** The standalone port of a node that is not the owner. */
     private int port;
 
     @BeforeEach
     void start() {
-        cluster = new TrialCluster(new Conditions(Course.WITH_FILES, 3, 0, Conditions.DEFAULT_TIMEOUT_MS, List.of(), 0, null), List.of());
+        cluster = new PlayCluster(new Conditions(Course.WITH_FILES, 3, 0, Conditions.DEFAULT_TIMEOUT_MS, List.of(), 0, null), List.of());
         port = NodePorts.next();
         try (Connection operator = Connection.raw(cluster.ports().getLast())) {
             assertThat(operator.cli("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");

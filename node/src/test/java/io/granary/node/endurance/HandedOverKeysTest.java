@@ -277,7 +277,7 @@ class HandedOverKeysTest {
     }
 
     private static String ask(EmbeddedNode node, String... words) {
-        return TrialCluster.ask(node.port(), words);
+        return PlayCluster.ask(node.port(), words);
     }
 
     private static void move(EmbeddedNode from, EmbeddedNode to) {

@@ -1,6 +1,6 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.TrialCluster.ask;
+import static io.granary.node.endurance.PlayCluster.ask;
 
 import io.granary.node.endurance.feature.Pause;
 import java.util.List;
@@ -67,7 +67,7 @@ record Health(List<Integer> ports) {
     }
 
     private boolean replicasReach(int port, long offset) {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TrialCluster.WAIT_SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PlayCluster.WAIT_SECONDS);
         for (int attempt = 0; offsetsOfReplicas(ask(port, "INFO", "replication")).anyMatch(reached -> reached < offset); attempt++) {
             if (System.nanoTime() - end > 0) {
                 return false;

@@ -1,6 +1,6 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.TrialCluster.ask;
+import static io.granary.node.endurance.PlayCluster.ask;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.endurance.feature.Pause;
@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /** Cuts off a machine with a primary and a replica of another shard. The first shard then needs an election, and the second an exclusion. */
-record LostMachine(TrialCluster cluster, Silences silences) {
+record LostMachine(PlayCluster cluster, Silences silences) {
 
     /** Leaves no key. */
     private static final String WRITE = "redis.call('SET', KEYS[1], 1) return redis.call('DEL', KEYS[1])";
@@ -51,7 +51,7 @@ record LostMachine(TrialCluster cluster, Silences silences) {
             return;
         }
         List<Integer> machine = machineOf(primary);
-        long seconds = TrialCluster.WAIT_SECONDS + TimeUnit.MILLISECONDS.toSeconds(nodeTimeoutMs());
+        long seconds = PlayCluster.WAIT_SECONDS + TimeUnit.MILLISECONDS.toSeconds(nodeTimeoutMs());
         cutOff(machine, () -> {
             for (Shard shard : shards) {
                 if (!cluster.await(seconds, () -> shard.takesWrite(machine) || shard.needsZones())) {

@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.IntFunction;
 
-/** The machines and the network below a {@link TrialCluster}. A node is named by its port for clients. */
-sealed interface Machines permits ThisMachine, SimulatedMachines {
+/** The machines and the network below a {@link PlayCluster}. A node is named by its port for clients. */
+sealed interface Machines permits RealMachines, SimulatedMachines {
 
     /** Starts the nodes of a plan, each with its disk. */
     EmbeddedCluster start(ClusterPlan plan, IntFunction<Disk> disks);

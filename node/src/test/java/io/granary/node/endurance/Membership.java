@@ -1,6 +1,6 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.TrialCluster.ask;
+import static io.granary.node.endurance.PlayCluster.ask;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulation;
@@ -16,7 +16,7 @@ import java.util.function.BooleanSupplier;
  * An operator who adds and removes nodes of a simulated cluster, and replaces lost disks: docs/operating/troubleshooting.md. {@code CLUSTER
  * FORGET} overrules the votes, so no other step runs meanwhile. But faults meet the first sync of a new node, and the first move to it.
  */
-record Membership(TrialCluster cluster, Turns turns, SlotMoves moves) {
+record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
 
     private static final String LOG = "log";
     private static final int DOWN_MS_MAX = 2000;
@@ -136,7 +136,7 @@ record Membership(TrialCluster cluster, Turns turns, SlotMoves moves) {
     }
 
     private void require(String otherwise, BooleanSupplier condition) {
-        if (!cluster.await(TrialCluster.WHOLE_SECONDS, condition)) {
+        if (!cluster.await(PlayCluster.WHOLE_SECONDS, condition)) {
             throw new IllegalStateException(otherwise + cluster.health().views());
         }
     }

@@ -68,8 +68,8 @@ class QuorumOnDiskTest {
 
         disks.get(replica.port()).turnOn();
         machines.start(replica);
-        assertThat(TrialCluster.ask(replica.port(), "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
-        await().untilAsserted(() -> assertThat(TrialCluster.ask(replica.port(), "GET", "{b}")).isEqualTo("last"));
+        assertThat(PlayCluster.ask(replica.port(), "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+        await().untilAsserted(() -> assertThat(PlayCluster.ask(replica.port(), "GET", "{b}")).isEqualTo("last"));
     }
 
     @Simulated
@@ -111,8 +111,8 @@ class QuorumOnDiskTest {
     void aNewReplicaCountsWhenItsFileHasAllData() {
         EmbeddedNode added = node(16000, 1);
         otherDisks.get(added.port()).syncMs(SYNC_MS);
-        assertThat(TrialCluster.ask(added.port(), "CLUSTER", "REPLICATE", primary.id().hex())).isEqualTo("OK");
-        await().until(() -> TrialCluster.ask(added.port(), "CLUSTER", "COUNTKEYSINSLOT", "3300").equals("1"));
+        assertThat(PlayCluster.ask(added.port(), "CLUSTER", "REPLICATE", primary.id().hex())).isEqualTo("OK");
+        await().until(() -> PlayCluster.ask(added.port(), "CLUSTER", "COUNTKEYSINSLOT", "3300").equals("1"));
         Pause.ms(SYNC_MS);
         assertThat(client.cli("INFO", "replication")).contains("connected_slaves:2", "write_quorum_replicas:1");
         assertThat(client.cli("SET", "{b}", "1")).isEqualTo("OK");
@@ -123,10 +123,10 @@ class QuorumOnDiskTest {
     @Simulated
     void aReplicaFromAnotherShardIsNotElectedWithItsOldFiles() {
         EmbeddedNode added = node(16000, 1);
-        assertThat(TrialCluster.ask(node(16000, 0).port(), "SET", "{a}", "x".repeat(10_000))).isEqualTo("OK");
-        assertThat(TrialCluster.ask(replica.port(), "CLUSTER", "REPLICATE", node(16000, 0).id().hex())).isEqualTo("OK");
+        assertThat(PlayCluster.ask(node(16000, 0).port(), "SET", "{a}", "x".repeat(10_000))).isEqualTo("OK");
+        assertThat(PlayCluster.ask(replica.port(), "CLUSTER", "REPLICATE", node(16000, 0).id().hex())).isEqualTo("OK");
         configure(added, "rdb-key-save-delay", "10000000");
-        assertThat(TrialCluster.ask(added.port(), "CLUSTER", "REPLICATE", primary.id().hex())).isEqualTo("OK");
+        assertThat(PlayCluster.ask(added.port(), "CLUSTER", "REPLICATE", primary.id().hex())).isEqualTo("OK");
         await().until(() -> keysIn(added, 3300) == 1);
         Pause.ms(2000);
         List.of(primary, added).forEach(node -> machines.kill(node, disks.get(node.port()), false));
@@ -134,7 +134,7 @@ class QuorumOnDiskTest {
         startAgain(added);
         assertThat(keysIn(added, 15495)).isOne();
         startAgain(primary);
-        assertThat(TrialCluster.ask(primary.port(), "GET", "{b}")).isEqualTo("0");
+        assertThat(PlayCluster.ask(primary.port(), "GET", "{b}")).isEqualTo("0");
     }
 
     @Simulated
@@ -142,7 +142,7 @@ class QuorumOnDiskTest {
         disks.get(replica.port()).syncMs(SYNC_MS);
         Thread.startVirtualThread(() -> {
             Pause.ms(20);
-            TrialCluster.ask(replica.port(), "CLUSTER", "FAILOVER");
+            PlayCluster.ask(replica.port(), "CLUSTER", "FAILOVER");
         });
         assertThat(msOfWrite()).isGreaterThan(SYNC_MS_LEAST);
         await().until(() -> replica.view().isMine(3300));
@@ -186,15 +186,15 @@ class QuorumOnDiskTest {
     }
 
     private static int keysIn(EmbeddedNode node, int slot) {
-        return Integer.parseInt(TrialCluster.ask(node.port(), "CLUSTER", "COUNTKEYSINSLOT", Integer.toString(slot)));
+        return Integer.parseInt(PlayCluster.ask(node.port(), "CLUSTER", "COUNTKEYSINSLOT", Integer.toString(slot)));
     }
 
     private static void awaitCounted(EmbeddedNode primary, int replicas) {
-        await().until(() -> TrialCluster.ask(primary.port(), "INFO", "replication").contains("write_quorum_replicas:" + replicas));
+        await().until(() -> PlayCluster.ask(primary.port(), "INFO", "replication").contains("write_quorum_replicas:" + replicas));
     }
 
     private static void configure(EmbeddedNode node, String directive, String value) {
-        assertThat(TrialCluster.ask(node.port(), "CONFIG", "SET", directive, value)).isEqualTo("OK");
+        assertThat(PlayCluster.ask(node.port(), "CONFIG", "SET", directive, value)).isEqualTo("OK");
     }
 
     private long msOfWrite() {
@@ -206,7 +206,7 @@ class QuorumOnDiskTest {
     /** Lets the primary ask its replica for new offsets faster than the disk of the replica reaches them. */
     private void writeWithoutWaiting() {
         for (int i = 0; i < 60; i++) {
-            Thread.startVirtualThread(() -> TrialCluster.ask(primary.port(), "INCR", "{b}others"));
+            Thread.startVirtualThread(() -> PlayCluster.ask(primary.port(), "INCR", "{b}others"));
             Pause.ms(50);
         }
     }

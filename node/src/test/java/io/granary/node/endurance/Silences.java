@@ -1,6 +1,6 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.TrialCluster.ask;
+import static io.granary.node.endurance.PlayCluster.ask;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
@@ -21,7 +21,7 @@ final class Silences {
     private static final int REPLACED_MS = 300;
     private static final long FORCED_SECONDS_MAX = 2;
 
-    private final TrialCluster cluster;
+    private final PlayCluster cluster;
     /** A direction is in this list once for each step that has cut it. Guarded by itself. */
     private final List<Direction> cuts = new ArrayList<>();
     /** Held while a step waits for the replacement of a primary. */
@@ -30,7 +30,7 @@ final class Silences {
 
     private record Direction(int from, int to) {}
 
-    Silences(TrialCluster cluster) {
+    Silences(PlayCluster cluster) {
         this.cluster = cluster;
     }
 
@@ -108,11 +108,11 @@ final class Silences {
      * what is wrong.
      */
     String replacePrimary(int slot, Silence silence) {
-        if (!cluster.await(TrialCluster.WHOLE_SECONDS, () -> cluster.isWhole() && cluster.health().isReplaceable())) {
+        if (!cluster.await(PlayCluster.WHOLE_SECONDS, () -> cluster.isWhole() && cluster.health().isReplaceable())) {
             return "not all replicas may stand for election" + cluster.health().views();
         }
         int before = elections();
-        untilReplaced(view -> view.isMine(slot), silence, TrialCluster.WHOLE_SECONDS);
+        untilReplaced(view -> view.isMine(slot), silence, PlayCluster.WHOLE_SECONDS);
         return elections() > before ? null
                 : "no replica has replaced the primary of slot " + slot + " during a " + silence + cluster.health().views();
     }

@@ -23,7 +23,7 @@ class SimulatedReplicaTest {
 
     @Simulated
     void aReplicaHasAllWritesOfAPrimaryThatHasLostItsPower(@TempDir Path one, @TempDir Path other) throws IOException, StartFailure {
-        try (TrialNode primary = new TrialNode(one, DIRECTIVES); TrialNode replica = new TrialNode(other, DIRECTIVES)) {
+        try (KillableNode primary = new KillableNode(one, DIRECTIVES); KillableNode replica = new KillableNode(other, DIRECTIVES)) {
             primary.start();
             replica.start("--replicaof", "127.0.0.1", Integer.toString(primary.port()));
             count(primary, 0);
@@ -41,7 +41,7 @@ class SimulatedReplicaTest {
         }
     }
 
-    private static void count(TrialNode node, int before) throws IOException {
+    private static void count(KillableNode node, int before) throws IOException {
         try (Connection client = node.connect()) {
             for (int i = 1; i <= WRITES; i++) {
                 assertThat(client.ask("EVAL", COUNT, "2", "count", "times").text()).isEqualTo(Integer.toString(before + i));

@@ -57,9 +57,9 @@ final class Situations {
     }
 
     /** Notes the work that nodes count but do not log. */
-    static void noteWork(TrialCluster cluster) {
+    static void noteWork(PlayCluster cluster) {
         for (int port : cluster.members()) {
-            String stats = TrialCluster.ask(port, "INFO", "stats");
+            String stats = PlayCluster.ask(port, "INFO", "stats");
             WORK.forEach((field, text) -> Health.numbers(stats, "\n" + field + ":").filter(count -> count > 0)
                     .forEach(count -> Simulation.note(port + " " + text + ": " + count)));
         }

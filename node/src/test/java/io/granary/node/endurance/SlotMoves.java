@@ -1,6 +1,6 @@
 package io.granary.node.endurance;
 
-import static io.granary.node.endurance.TrialCluster.ask;
+import static io.granary.node.endurance.PlayCluster.ask;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.HandOvers;
@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** An operator who moves slots with {@code CLUSTER MIGRATESLOTS}. */
-record SlotMoves(TrialCluster cluster) {
+record SlotMoves(PlayCluster cluster) {
 
     private static final int MOVED_SLOTS = 100;
     /** Some features use hundreds of slots. */
@@ -43,7 +43,7 @@ record SlotMoves(TrialCluster cluster) {
             moves += from(slot, port, idOf(there)) ? 1 : 0;
             if (moves > 0 && andBack) {
                 cluster.ports().stream().filter(other -> there.contains(":" + other + "@")).findFirst()
-                        .ifPresent(target -> cluster.await(TrialCluster.WAIT_SECONDS, () -> from(slot, target, idOf(here))));
+                        .ifPresent(target -> cluster.await(PlayCluster.WAIT_SECONDS, () -> from(slot, target, idOf(here))));
                 return;
             }
         }

@@ -32,11 +32,11 @@ class StartWithoutFilesTest {
         try (EmbeddedCluster cluster = machines.start(plan, port -> watched(disks.computeIfAbsent(port, _ -> new TrialDisk())))) {
             EmbeddedNode former = cluster.node(0);
             TrialDisk disk = disks.get(former.port());
-            assertThat(TrialCluster.ask(former.port(), "SET", "{b}", "1")).isEqualTo("OK");
+            assertThat(PlayCluster.ask(former.port(), "SET", "{b}", "1")).isEqualTo("OK");
             int successor = new Shards(cluster).ofSlot(3300).getLast();
-            await().until(() -> TrialCluster.ask(successor, "DBSIZE").equals("1"));
+            await().until(() -> PlayCluster.ask(successor, "DBSIZE").equals("1"));
             machines.kill(former, disk, false);
-            await().until(() -> TrialCluster.ask(successor, "GET", "{b}").equals("1"));
+            await().until(() -> PlayCluster.ask(successor, "GET", "{b}").equals("1"));
 
             Path files = cluster.directory().resolve(Integer.toString(former.port())).resolve("appendonlydir");
             Files.move(files, files.resolveSibling("lost"));
@@ -47,12 +47,12 @@ class StartWithoutFilesTest {
                 beforeAppend = () -> { };
                 others.forEach(other -> machines.heal(other, former.port()));
                 await().pollInterval(Duration.ofMillis(1))
-                        .until(() -> TrialCluster.ask(former.port(), "INFO", "replication").contains("role:slave"));
+                        .until(() -> PlayCluster.ask(former.port(), "INFO", "replication").contains("role:slave"));
             };
             machines.start(former);
 
-            await().until(() -> TrialCluster.ask(former.port(), "DBSIZE").equals("1"));
-            await().untilAsserted(() -> assertThat(TrialCluster.ask(former.port(), "INFO", "persistence"))
+            await().until(() -> PlayCluster.ask(former.port(), "DBSIZE").equals("1"));
+            await().untilAsserted(() -> assertThat(PlayCluster.ask(former.port(), "INFO", "persistence"))
                     .contains("aof_rewrite_in_progress:0", "aof_last_bgrewrite_status:ok"));
         }
     }

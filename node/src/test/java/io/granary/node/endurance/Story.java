@@ -42,9 +42,9 @@ final class Story {
     private static final String NEVER = "no";
     private static final String TWIN = ":twin";
 
-    private final TrialNode node;
+    private final KillableNode node;
     /** Has no data. */
-    private final TrialNode primary;
+    private final KillableNode primary;
     private final SplittableRandom random;
     private final String sync;
     private final List<Ledger> keys = IntStream.range(0, WRITERS).mapToObj(i -> new Ledger("key:" + i)).toList();
@@ -65,8 +65,8 @@ final class Story {
     private Story(Path folder, long seed) {
         random = new SplittableRandom(seed);
         sync = List.of("always", "everysec", NEVER).get(random.nextInt(3));
-        primary = new TrialNode(folder, List.of("--save", "", "--dbfilename", "none.rdb", "--repl-diskless-sync-delay", "0"));
-        node = new TrialNode(folder, List.of("--appendonly", "yes", "--appendfsync", sync, "--save", "", "--logfile", "log",
+        primary = new KillableNode(folder, List.of("--save", "", "--dbfilename", "none.rdb", "--repl-diskless-sync-delay", "0"));
+        node = new KillableNode(folder, List.of("--appendonly", "yes", "--appendfsync", sync, "--save", "", "--logfile", "log",
                 "--aof-use-rdb-preamble", random.nextBoolean() ? "yes" : "no", "--rdb-key-save-delay", random.nextBoolean() ? "0" : "10000"));
         List<Ledger> all = new ArrayList<>(keys);
         all.add(function);

@@ -29,11 +29,11 @@ class SwitchingTest {
     @TempDir
     private Path folder;
 
-    private TrialNode node;
+    private KillableNode node;
 
     @BeforeEach
     void make() {
-        node = new TrialNode(folder, List.of("--save", ""));
+        node = new KillableNode(folder, List.of("--save", ""));
     }
 
     @AfterEach

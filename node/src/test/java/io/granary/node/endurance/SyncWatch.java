@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * Compares a replica with its primary soon after each sync, because a later full sync would hide the damage. Clients go on meanwhile: two
  * nodes at the same offset of the same history must have the same data.
  */
-record SyncWatch(TrialCluster cluster) {
+record SyncWatch(PlayCluster cluster) {
 
     private static final Pattern SYNC = Pattern.compile("Successful partial resynchronization|REPLICA sync: Finished with success");
     private static final Pattern POSITION = Pattern.compile("master_replid:\\w+|master_repl_offset:\\d+");

@@ -7,9 +7,9 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 final class Turns {
 
     private final ReadWriteLock lock = new ReentrantReadWriteLock(true);
-    private final TrialCluster cluster;
+    private final PlayCluster cluster;
 
-    Turns(TrialCluster cluster) {
+    Turns(PlayCluster cluster) {
         this.cluster = cluster;
     }
 
@@ -40,7 +40,7 @@ final class Turns {
 
     /** For a step that is alone. Without further faults, the cluster has to recover. */
     void awaitCalm() {
-        if (!cluster.await(TrialCluster.WHOLE_SECONDS, cluster::isCalm) && !cluster.isOver()) {
+        if (!cluster.await(PlayCluster.WHOLE_SECONDS, cluster::isCalm) && !cluster.isOver()) {
             throw new IllegalStateException("the cluster does not recover" + cluster.health().views());
         }
     }

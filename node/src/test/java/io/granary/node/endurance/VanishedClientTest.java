@@ -85,7 +85,7 @@ class VanishedClientTest {
 
     private static int openPort(EmbeddedNode node) {
         int port = NodePorts.next();
-        assertThat(TrialCluster.ask(node.port(), "CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
+        assertThat(PlayCluster.ask(node.port(), "CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
         return port;
     }
 

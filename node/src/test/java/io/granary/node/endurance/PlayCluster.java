@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * The nodes of a play, with their disks and machines. Several threads end and start them at the same time. A node is named by its port. The
  * first shard may have a node of the last release as a further replica.
  */
-final class TrialCluster implements AutoCloseable {
+final class PlayCluster implements AutoCloseable {
 
     static final long WAIT_SECONDS = 10;
     static final long WHOLE_SECONDS = 60;
@@ -38,7 +38,7 @@ final class TrialCluster implements AutoCloseable {
     private static final int WHOLE_POLL_MS = 200;
 
     private final Map<Integer, TrialDisk> disks = new ConcurrentHashMap<>();
-    private final Machines machines = Simulation.isRunning() ? new SimulatedMachines() : new ThisMachine();
+    private final Machines machines = Simulation.isRunning() ? new SimulatedMachines() : new RealMachines();
     private final Set<Integer> usedSlots = ConcurrentHashMap.newKeySet();
     /** The nodes that have left the cluster. They do not run. */
     private final Set<Integer> spares = ConcurrentHashMap.newKeySet();
@@ -48,7 +48,7 @@ final class TrialCluster implements AutoCloseable {
     private final ReleasedNode released;
     private volatile boolean over;
 
-    TrialCluster(Conditions conditions, List<String> directives) {
+    PlayCluster(Conditions conditions, List<String> directives) {
         this.conditions = conditions;
         List<String> all = new ArrayList<>(List.of("--cluster-node-timeout", Integer.toString(conditions.nodeTimeoutMs()),
                 "--enable-debug-command", "yes", "--logfile", "log"));
@@ -153,7 +153,7 @@ final class TrialCluster implements AutoCloseable {
 
     /** As {@link Health#isWhole}. Most calls return false, so a check without connections comes first. */
     boolean isWhole() {
-        return cluster.nodes().stream().filter(node -> !spares.contains(node.port())).allMatch(TrialCluster::seemsWell) && health().isWhole();
+        return cluster.nodes().stream().filter(node -> !spares.contains(node.port())).allMatch(PlayCluster::seemsWell) && health().isWhole();
     }
 
     private static boolean seemsWell(EmbeddedNode node) {

@@ -18,7 +18,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.IntFunction;
 
 /** Real threads, real time and the loopback interface, for plays with other programs. */
-final class ThisMachine implements Machines {
+final class RealMachines implements Machines {
 
     private final Set<Integer> ports = ConcurrentHashMap.newKeySet();
     private final EmbeddedNetwork network = new EmbeddedNetwork(ports);

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /** A node that is killed and started again in the same folder. One thread decides about its life; others are its clients. */
-final class TrialNode implements AutoCloseable {
+final class KillableNode implements AutoCloseable {
 
     private static final int LOG_CHARS = 6000;
 
@@ -28,7 +28,7 @@ final class TrialNode implements AutoCloseable {
     private final TrialDisk disk = new TrialDisk();
     private Node node;
 
-    TrialNode(Path folder, List<String> directives) {
+    KillableNode(Path folder, List<String> directives) {
         this.folder = folder;
         this.directives = directives;
     }
