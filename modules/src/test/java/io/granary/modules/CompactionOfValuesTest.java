@@ -110,6 +110,7 @@ class CompactionOfValuesTest {
     /** Cells of the test lie between those of the values, and are then freed. So each slab of the values is mostly empty. */
     @ParameterizedTest
     @MethodSource("types")
+    @Tag("system")
     void aRoundLeavesNoSlabThatCouldBeFree(Type type) {
         try (InProcess server = WithModules.server(false, NOW_MS)) {
             Keyspace keyspace = server.keyspace();

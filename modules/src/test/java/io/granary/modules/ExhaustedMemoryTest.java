@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicas get what was possible before memory ran out, and nothing else. During a snapshot, every change needs memory. */
 @Tag("seeded")
+@Tag("system")
 class ExhaustedMemoryTest {
 
     private static final long NOW_MS = 1_700_000_000_000L;

@@ -7,10 +7,12 @@ import io.granary.slots.transcript.InProcess;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Long values neither fill the small heap nor keep other clients waiting. */
+@Tag("system")
 class LongValuesTest {
 
     private static final int MEGABYTE = 1 << 20;

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * decision and its save. The test checks the invariant {@link OneVotePerEpoch}.
  */
 @Tag("seeded")
+@Tag("system")
 final class ElectionTest {
 
     private static final long NODE_TIMEOUT_MS = 1000;

@@ -36,6 +36,7 @@ final class ExclusionSimulationTest {
     /** Safety must not depend on the verdict that a replica is silent, so some primaries reach it far too early. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("system")
     void noElectedReplicaLacksAnAcknowledgedWrite(long seed) {
         simulation = new Simulation(seed);
         long nodeTimeoutMs = 500L << simulation.random().nextInt(3);

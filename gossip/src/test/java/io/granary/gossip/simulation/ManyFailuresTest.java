@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A third of the primaries of a large cluster fails at once. Only these have replicas, because each node costs the simulation much time. */
+@Tag("system")
 final class ManyFailuresTest {
 
     private static final long NODE_TIMEOUT_MS = 15_000;
@@ -43,7 +44,6 @@ final class ManyFailuresTest {
     }
 
     @Test
-    @Tag("system")
     void aThirdOf150KilledPrimariesIsReplacedWithinThreeSeconds() {
         start(150);
         write();

@@ -34,6 +34,7 @@ final class ZoneSimulationTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("system")
     void noAcknowledgedWriteIsLostWithAZone(long seed) {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(3), 500L << simulation.random().nextInt(3), false);

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A server that restarts with the links of its vectors in a file. */
+@Tag("system")
 class SavedLinksTest {
 
     private static final int DIMENSION = 40;

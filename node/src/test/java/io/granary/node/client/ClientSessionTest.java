@@ -31,6 +31,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -126,6 +127,7 @@ class ClientSessionTest {
         "WATCH a b c\r\nPING\r\n", "PING\r\nQUIT\r\nPING\r\n",
         "PING\r\n*x\r\nPING\r\n", "FAULTY k\r\nPING\r\n", "MONITOR\r\nPING\r\n", "CLIENT PAUSE 100000\r\nPING\r\nPING\r\n",
         "CLIENT KILL TYPE NORMAL SKIPME NO\r\nPING\r\n"})
+    @Tag("system")
     void aClosedClientLeavesNoMemoryBehind(String sent) {
         try (LoopFixture loop = new LoopFixture(FAULTY)) {
             loop.connect().send("SET k v\r\n");

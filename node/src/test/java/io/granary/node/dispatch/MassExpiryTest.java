@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Many members of a value have expired. The next command on it removes them in steps. */
 @Timeout(200)
+@Tag("system")
 class MassExpiryTest {
 
     private static final int MEMBERS = 20_000;
@@ -52,7 +53,6 @@ class MassExpiryTest {
         "SADDEX, MEMBERS, '', SADD k stays, SRANDMEMBER k, \"stays\"",
         "ZADDEX, MEMBERS, 1, ZADD k 1 stays, ZRANGE k 0 -1, 1) \"stays\"",
         "ZADDEX, MEMBERS, 1, ZADD k 1 stays, ZINCRBY k 1 stays, \"2\""})
-    @Tag("system")
     void otherClientsAreServedMeanwhile(String command, String group, String score, String stays, String asked, String answer) {
         try (TestNode node = TestNode.startAt(clock, "--io-threads", "1"); Connection other = node.connect();
                 Connection client = Connection.raw(node);

@@ -13,12 +13,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.parsers.ParserConfigurationException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.w3c.dom.Element;
 import org.w3c.dom.NodeList;
 import org.xml.sax.SAXException;
 
 /** A program with embedded nodes keeps its own logging. */
+@Tag("system")
 class EmbeddedLoggingTest {
 
     private static final List<String> LOGGING = List.of("logback", "slf4j", "log4j");

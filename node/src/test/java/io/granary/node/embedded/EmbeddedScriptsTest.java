@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scripts on embedded nodes. Their JVM usually lacks the option that allows Granary to use continuations. */
+@Tag("system")
 class EmbeddedScriptsTest {
 
     @Test

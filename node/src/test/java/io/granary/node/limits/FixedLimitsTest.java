@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /** Tries each limit of the manual that does not depend on the heap. Each attempt has a new node. */
+@Tag("system")
 final class FixedLimitsTest {
 
     private static final String REPLY = "reply of `FT.AGGREGATE`, or of `FT.SEARCH` in a cluster";

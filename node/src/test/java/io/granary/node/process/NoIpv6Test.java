@@ -13,12 +13,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes on a machine without IPv6. They run in a JVM that may only use IPv4, which has the same effect. */
 @Timeout(60)
+@Tag("system")
 class NoIpv6Test {
 
     @TempDir

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What clients of a replica see during a full sync, for each value of {@code repl-diskless-load}. */
+@Tag("system")
 class SnapshotIntakeTest {
 
     private static final int KEYS = 300;
@@ -175,7 +176,6 @@ class SnapshotIntakeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"disabled", "on-empty-db"})
-    @Tag("system")
     void byFileTheOldDataAreServedUntilTheNewAreWholeAndThenMakeRoom(String load) {
         try (Peer node = withOldDataAndNotice("--repl-diskless-load", load, "--key-load-delay", SLOWLY);
                 HaltingPrimary primary = new HaltingPrimary(RDB)) {

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
  * Values of all types stay the same on every way between Granary nodes and redis-server. The values are those in {@code
  * sample-values.txt}, and a large one for each type with many elements.
  */
+@Tag("system")
 class ValuesTravelTest {
 
     private static final int LARGE = 2000;
@@ -46,7 +47,6 @@ class ValuesTravelTest {
     }
 
     @Test
-    @Tag("system")
     void redisServerMakesTheSameValuesOfTheSameRequests() {
         try (Peer redis = Peer.start(Kind.REDIS); Peer granary = Peer.start(Kind.GRANARY)) {
             SampleValues.fill(redis.connection(), "");
@@ -94,7 +94,6 @@ class ValuesTravelTest {
 
     /** A sorted set whose members expire loses nothing but the expiries, whether it is small or large. */
     @Test
-    @Tag("system")
     void redisServerReadsSortedSetsWithoutTheExpiriesOfTheirMembers() {
         try (Peer primary = Peer.start(Kind.GRANARY); Peer replica = Peer.start(Kind.REDIS)) {
             primary.ask("ZADDEX", "short", "EX", "1000", "MEMBERS", "4", "1", "one", "-0.5", "two", "inf", "three", "-inf", "four");

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import redis.clients.jedis.Jedis;
@@ -29,6 +30,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
 
 /** Nodes that join, were away, or have lost their disks, in a cluster that shares its users, functions and settings. */
 @Timeout(300)
+@Tag("system")
 class SharedMembersTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The keys of the standalone server stay when its owner restarts, fails, or gives up the slot. */
+@Tag("system")
 class StandaloneDataTest {
 
     private static final int DATABASES = 16;
@@ -97,7 +98,6 @@ class StandaloneDataTest {
 
     /** The way back to a server of its own. The client reaches a node that does not own the slot, and the slot has other keys, too. */
     @Test
-    @Tag("system")
     void redisServerLoadsTheFileThatRedisCliGets(@TempDir Path folder) throws IOException, InterruptedException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0")) {
             int port = StandalonePorts.open(cluster.node(1));
@@ -144,7 +144,6 @@ class StandaloneDataTest {
     }
 
     @Simulated
-    @Tag("system")
     void aReplicaHasThemAfterAFailover() {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1)) {
             int port = StandalonePorts.open(cluster.node(1));

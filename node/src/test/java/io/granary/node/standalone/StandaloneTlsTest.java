@@ -15,12 +15,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Encrypted clients of the standalone server at the node that serves it. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class StandaloneTlsTest {
 
     private static final int REPLY_MS_MAX = 30_000;

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Certificates and keys in all formats that tools write, and with the changes that editors make. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 final class CredentialsTest {
 
     private static final String PASSWORD = "a password";
@@ -41,7 +42,6 @@ final class CredentialsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"pkey -in node.key", "rsa -in node.key -traditional"})
-    @Tag("system")
     void anRsaKeyIsReadInBothForms(String command) throws TlsFailure {
         certificates.openssl((command + " -out form.key").split(" "));
         read("node.crt", "form.key", "");
@@ -49,7 +49,6 @@ final class CredentialsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"prime256v1", "secp384r1", "secp521r1"})
-    @Tag("system")
     void anEllipticKeyIsReadInBothForms(String curve) throws TlsFailure {
         // this file has a block with the curve parameters before the key
         certificates.openssl("ecparam", "-name", curve, "-genkey", "-out", "old.key");
@@ -60,7 +59,6 @@ final class CredentialsTest {
     }
 
     @Test
-    @Tag("system")
     void anEdwardsKeyIsRead() throws TlsFailure {
         certificates.openssl("genpkey", "-algorithm", "ed25519", "-out", "edwards.key");
         certify("edwards.key", "edwards.crt");
@@ -73,7 +71,6 @@ final class CredentialsTest {
         "pkcs8 -topk8 -in node.key", "pkcs8 -topk8 -in node.key -v2 aes-128-cbc -v2prf hmacWithSHA1",
         "pkcs8 -topk8 -in node.key -v1 PBE-SHA1-3DES"
     })
-    @Tag("system")
     void anEncryptedKeyNeedsItsPassword(String command) throws TlsFailure, IOException {
         Files.writeString(certificates.file("password"), PASSWORD);
         certificates.openssl((command + " -passout file:password -out locked.key").split(" "));
@@ -86,7 +83,6 @@ final class CredentialsTest {
 
     /** One wrong password of 256 leaves a valid padding. */
     @Test
-    @Tag("system")
     void eachWrongPasswordOfTheOldFormIsCalledWrong() throws IOException {
         Files.writeString(certificates.file("password"), PASSWORD);
         certificates.openssl("rsa -in node.key -traditional -aes128 -passout file:password -out locked.key".split(" "));

@@ -50,6 +50,7 @@ import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /** Clients of a node with one port for plain text and one for TLS. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 final class TlsClientsTest {
 
     private TestCertificates certificates;
@@ -139,7 +140,6 @@ final class TlsClientsTest {
     }
 
     @Test
-    @Tag("system")
     void aCertificateOfAnotherAuthorityIsRefusedEvenIfNoneIsNeeded() {
         certificates.authority("other");
         certificates.issue("stranger", "other");
@@ -157,7 +157,6 @@ final class TlsClientsTest {
 
     /** OpenSSL checks the chain up to a self-signed authority, and each certificate in it. */
     @Test
-    @Tag("system")
     void infoTellsWhenTheCertificatesExpire() throws IOException, CertificateException {
         String info = redisCli("--tls", "--cacert", file("ca.crt"), "--cert", file("client.crt"), "--key", file("client.key"), "INFO", "tls")
                 .replace("\r", "");
@@ -167,7 +166,6 @@ final class TlsClientsTest {
     }
 
     @Test
-    @Tag("system")
     void everyCertificateOfTheChainMustBeValid() throws IOException {
         certificates.authority("expired", "20200101000000Z", "20210101000000Z", "expired");
         certificates.authority("future", "20900101000000Z", "20910101000000Z", "future");
@@ -194,7 +192,6 @@ final class TlsClientsTest {
     }
 
     @Test
-    @Tag("system")
     void aFolderOfAuthoritiesHoldsFilesThatAreNotTrusted() throws IOException {
         certificates.authority("retired");
         certificates.issue("of-retired", "retired");
@@ -228,7 +225,6 @@ final class TlsClientsTest {
     /** BoringSSL does not ask for such a certificate, so the client seems to have none. */
     @ParameterizedTest
     @ValueSource(strings = {"ed25519", "ec -pkeyopt ec_paramgen_curve:P-521"})
-    @Tag("system")
     void aClientWithAKeyThatBoringSslDoesNotVerifyIsServedAtItsNextConnection(String key) {
         certificates.issueWithKey("modern", key, "ca");
         pingOf("modern");
@@ -237,7 +233,6 @@ final class TlsClientsTest {
 
     /** The client would otherwise be served without its user. */
     @Test
-    @Tag("system")
     void anOptionalCertificateWithAnyKeyLogsItsUserIn() {
         certificates.issueWithKey("modern", "ed25519", "ca");
         assertThat(set("tls-auth-clients", "optional", "tls-auth-clients-user", "cn")).isEqualTo("OK");
@@ -278,7 +273,6 @@ final class TlsClientsTest {
     }
 
     @Test
-    @Tag("system")
     void aCertificateLogsItsUserIn() {
         String[] shown = {"--tls", "--cacert", file("ca.crt"), "--cert", file("client.crt"), "--key", file("client.key"),
             "ACL", "WHOAMI"};
@@ -299,7 +293,6 @@ final class TlsClientsTest {
 
     /** A name may have several common names. Valkey takes the first one. */
     @Test
-    @Tag("system")
     void theFirstCommonNameIsTheUser() {
         certificates.issue("double", "/O=shop/CN=till/OU=front/CN=other", "ca");
         assertThat(set("tls-auth-clients-user", "cn")).isEqualTo("OK");
@@ -348,7 +341,6 @@ final class TlsClientsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
-    @Tag("system")
     void aSessionEndsWithItsTimeout(String protocol) throws IOException {
         assertThat(set("tls-protocols", protocol, "tls-session-cache-timeout", "1")).isEqualTo("OK");
         try {
@@ -407,7 +399,6 @@ final class TlsClientsTest {
     }
 
     @Test
-    @Tag("system")
     void aFileThatIsNamedAgainIsLoadedAgain() throws IOException {
         certificates.issue("renewed", "ca");
         Files.copy(certificates.file("node.crt"), certificates.file("used.crt"), StandardCopyOption.REPLACE_EXISTING);
@@ -427,7 +418,6 @@ final class TlsClientsTest {
     }
 
     @Test
-    @Tag("system")
     void replacedFilesAreFoundByThemselves() throws IOException {
         certificates.issue("found", "ca");
         Files.copy(certificates.file("node.crt"), certificates.file("watched.crt"), StandardCopyOption.REPLACE_EXISTING);

@@ -170,6 +170,7 @@ final class CompressedBitmapTest {
 
     /** A chunk is an array, then holds all its bits, and in the end is a single run. */
     @Test
+    @Tag("system")
     void eachFormOfAContainerIsUsed() {
         try (InProcess server = server(true)) {
             for (int i = 0; i < Container.BITS; i++) {

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Keys that come back in the order in which SCAN has returned them, as with an undo, a backup or a full sync. */
+@Tag("system")
 class AdditionInScanOrderTest {
 
     private static final int KEYS = 100_000;

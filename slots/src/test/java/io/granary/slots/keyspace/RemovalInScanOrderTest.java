@@ -6,9 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A program that deletes keys in the order in which SCAN returns them, as MIGRATE, CLUSTER FLUSHSLOT and expiry do, too. */
+@Tag("system")
 class RemovalInScanOrderTest {
 
     private static final int KEYS = 50_000;

@@ -60,6 +60,7 @@ class ExpiredElementsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("system")
     void aStepLooksNowhereWhileNoFieldHasExpired(boolean clustered) {
         try (InProcess server = new InProcess(clustered, nowMs)) {
             ExpiredElements fields = fieldsOf(server);

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -124,6 +125,7 @@ class LocalClusterTest {
 
     /** The other nodes end, and the next attempt may use other ports. */
     @Test
+    @Tag("system")
     void aPortThatIsTakenIsNamedAndNothingIsLeftBehind() throws IOException {
         int port = cluster.addresses().getLast().port();
         cluster.configure(Access.within(TIMEOUT_MS), _ -> List.of());

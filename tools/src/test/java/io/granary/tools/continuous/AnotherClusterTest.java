@@ -19,9 +19,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A continuous backup has only data of its own cluster, also if a node of another one answers at the address of a member. */
+@Tag("system")
 class AnotherClusterTest {
 
     private static final int TIMEOUT_MS = 20_000;

@@ -14,11 +14,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A primary that fails does not cost the backup, and a disk that fails is not mistaken for one. */
+@Tag("system")
 class BackupDuringFailureTest extends EmbeddedStories {
 
     private static final Access ACCESS = Access.within(30_000);

@@ -20,10 +20,12 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each verb that puts keys into a cache asks first whether they fit. */
+@Tag("system")
 class FullTargetTest extends EmbeddedStories {
 
     private static final Access ACCESS = Access.within(60_000);

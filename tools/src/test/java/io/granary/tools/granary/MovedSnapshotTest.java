@@ -11,8 +11,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 
 /** Source and target of a move fail before either has saved. The old snapshot of the source then has the only copy of the moved keys. */
+@Tag("system")
 class MovedSnapshotTest extends EmbeddedStories {
 
     private static final Pattern ADVICE = Pattern.compile("run: granary (restore HOST:PORT .*)");

@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code bin/granary-server} that goes to the background, called without a locale, as by cron. */
+@Tag("system")
 class ServerLauncherTest {
 
     private static final int TIMEOUT_MS = 60_000;

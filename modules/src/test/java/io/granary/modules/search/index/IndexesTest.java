@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("system")
 class IndexesTest {
 
     private static final int KEYS = 50;
@@ -107,7 +108,6 @@ class IndexesTest {
 
     /** There is no idle time, and no search. */
     @Test
-    @Tag("system")
     void anIndexStaysSmallWhileClientsWriteWithoutABreak() {
         int keys = 12_000;
         server.ask("FT.CREATE i PREFIX 1 d: SCHEMA t TAG text TEXT");
@@ -131,7 +131,6 @@ class IndexesTest {
 
     /** As with maxmemory and allkeys-lru: each new key takes the memory of an old one. */
     @Test
-    @Tag("system")
     void evictedKeysLeaveTheirMemoryToOthers() {
         int keys = 10_000;
         server.ask("FT.CREATE i PREFIX 1 d: SCHEMA t TAG text TEXT n NUMERIC");

@@ -83,6 +83,7 @@ class LoadBalanceTest {
     }
 
     @Test
+    @Tag("system")
     void aSteadyLoadIsBalancedOnceAndForAll() {
         IntToDoubleFunction load = slot -> slot < 4096 ? 300 : 50;
         assertThat(highest(load)).isGreaterThan(2);

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.TestInstance;
 
 /** Indexes over all slots: every node creates them, searches in them, and gives the replies of a single node with the same keys. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class ClusterSearchTest {
 
     private static final int NODES = 3;

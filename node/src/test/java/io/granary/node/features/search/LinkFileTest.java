@@ -16,9 +16,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node finds the links between vectors in a file when it starts again. */
+@Tag("system")
 class LinkFileTest {
 
     private static final int VECTORS = 2500;

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.kit.TestNode;
 import io.granary.slots.kit.Connection;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** FT.AGGREGATE runs in steps. */
+@Tag("system")
 class LongAggregationTest {
 
     private static final int DOCUMENTS = 5000;

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -269,6 +270,7 @@ class SentinelPortTest {
     }
 
     @Test
+    @Tag("system")
     void namesAddressesPasswordsAndTlsAreThoseOfTheNode(@TempDir Path folder) throws IOException {
         TestCertificates certificates = TestCertificates.in(folder);
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1, certificates.directives().toArray(String[]::new))) {

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 
 /** UNDO FLUSHALL brings deleted keys back, as ordinary writes. */
 @Timeout(180)
+@Tag("system")
 class FlushUndoTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** A cluster follows another cluster, which has other shards. */
 @ExtendWith(GenerousWaits.class)
+@Tag("system")
 class FollowClusterTest {
 
     private static final Duration LONG = Duration.ofSeconds(90);
@@ -53,7 +54,6 @@ class FollowClusterTest {
      * fails that has these slots.
      */
     @Simulated
-    @Tag("system")
     void onlyTheSlotsThatMoveAreCopiedAgain() throws IOException {
         try (EmbeddedCluster source = EmbeddedCluster.startWithReplicas(2, 1, SHARED);
                 EmbeddedCluster target = EmbeddedCluster.start(1, SHARED)) {
@@ -228,7 +228,6 @@ class FollowClusterTest {
     /** These servers move slots with all their data, and each of them tells its replicas of the move in its own way. */
     @ParameterizedTest
     @EnumSource
-    @Tag("system")
     void aClusterOfNewerServersMovesItsSlots(NewerServer program) throws IOException {
         try (RedisServer one = program.start(CLUSTERED); RedisServer other = program.start(CLUSTERED);
                 EmbeddedCluster target = EmbeddedCluster.start(1, SHARED)) {

@@ -16,6 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 
 /** Whatever happens to the followed server, the cluster keeps its keys until it has all new ones, and takes over only with all of them. */
 class KeptCopyTest {
@@ -99,6 +100,7 @@ class KeptCopyTest {
 
     /** As with pods without volumes: only the first address leads to the new cluster. */
     @Simulated
+    @Tag("system")
     void aClusterThatIsCreatedAnewReplacesTheKeysOnlyIfTheOperatorSaysSo() {
         server = EmbeddedCluster.start(2, "--repl-diskless-sync-delay", "0");
         source = server.node(0);
@@ -165,6 +167,7 @@ class KeptCopyTest {
     }
 
     @Simulated
+    @Tag("system")
     void aPromotedReplicaPreventsTheTakeOverAlsoAfterItWasForgotten() {
         follow();
         try (EmbeddedCluster other = server("--replicaof", "127.0.0.1 " + source.port())) {
