@@ -71,10 +71,11 @@ public record BusHeader(
      * @param counted whether the sender is a replica that knows which replicas its primary counts for {@code
      *     cluster-write-quorum}
      * @param historyEpoch see {@link ReplicationStatus#epoch}
+     * @param voters in a message that is no answer: how many primaries with slots the sender knows; 0 if it does not say
      */
     public record Stamp(
             long boot, long sequence, long answered, int promiseMs, boolean standing, boolean behind, boolean sure,
-            boolean counted, long historyEpoch) {
+            boolean counted, long historyEpoch, int voters) {
 
         public static final int PROMISE_LIMIT_MS = 0xffff;
 
@@ -92,7 +93,7 @@ public record BusHeader(
         /** From a node that does not know the epoch of its history. */
         public Stamp(
                 long boot, long sequence, long answered, int promiseMs, boolean standing, boolean behind, boolean sure, boolean counted) {
-            this(boot, sequence, answered, promiseMs, standing, behind, sure, counted, ReplicationStatus.NO_EPOCH);
+            this(boot, sequence, answered, promiseMs, standing, behind, sure, counted, ReplicationStatus.NO_EPOCH, 0);
         }
 
         /** From a node that also does not know which replicas its primary counts. */
@@ -102,7 +103,7 @@ public record BusHeader(
         }
 
         public Stamp asSure() {
-            return new Stamp(boot, sequence, answered, promiseMs, standing, behind, true, counted, historyEpoch);
+            return new Stamp(boot, sequence, answered, promiseMs, standing, behind, true, counted, historyEpoch, voters);
         }
     }
 

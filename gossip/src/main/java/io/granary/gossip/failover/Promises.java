@@ -83,6 +83,8 @@ public final class Promises {
                 && !refused.contains(primary)
                 && !UnresolvedElections.bars(primary, ping.configEpoch())
                 && unresolved.mayGiveWord()
+                && !state.handOver.abstains
+                && !missesVoters(ping)
                 && ownsWhatItClaims(primary, ping);
         if (!given) {
             return 0;
@@ -90,6 +92,15 @@ public final class Promises {
         long lengthMs = lengthMs(state);
         untilMs.merge(primary, state.nowMs + lengthMs, Math::max);
         return (int) lengthMs;
+    }
+
+    /**
+     * Whether the sender of a ping knows at least two voters fewer than this node. Its majority may then have no member in common with one
+     * that elects its replica. It gets the owners of all slots instead of a promise. In a large cluster, these would be too many.
+     */
+    public boolean missesVoters(BusHeader ping) {
+        int known = ping.stamp() == null ? 0 : ping.stamp().voters();
+        return known > 0 && known + 2 <= state.size() && state.size() <= Votes.PRIMARIES_TOLD_MOST;
     }
 
     /** Refuses promises to these nodes, and to no others, from now on. */
@@ -123,7 +134,7 @@ public final class Promises {
      * to the primary does not forbid the vote if the candidate will wait until the primary has paused its writes.
      */
     boolean forbid(Node candidate, BusHeader request) {
-        if (state.nowMs <= voterSinceMs + 2 * longestMs(state)) {
+        if (state.nowMs <= voterSinceMs + 2 * longestMs(state) || state.handOver.abstains) {
             return true;
         }
         Node primary = candidate.primary;

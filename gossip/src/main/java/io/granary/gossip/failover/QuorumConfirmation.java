@@ -84,6 +84,11 @@ public final class QuorumConfirmation {
                 || (node.newest == null ? node.answeredPingSentMs > askedFromMs : given.containsKey(node));
     }
 
+    /** Whether a majority of these voters has confirmed in any round, also if some of them have become contested since. */
+    public boolean isStoredByMajority(Collection<Node> voters) {
+        return 2 * voters.stream().filter(voter -> isGivenBy(voter) || witnesses.contains(voter)).count() > voters.size();
+    }
+
     /** As {@link #step(Collection)}, with all voters. A cluster without slots has none, and needs no answer. */
     public boolean step() {
         List<Node> voters = voters();

@@ -7,6 +7,7 @@ import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
+import io.granary.gossip.state.OwnHandOver;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.List;
@@ -176,6 +177,16 @@ final class OpenClaim {
             }
         }
         return voters;
+    }
+
+    /** See {@link OwnHandOver#abstains}. A single voter makes one change at a time, and needs the promises of the new voter at once. */
+    boolean changesVotersUnheard() {
+        boolean changes = !back && (state.myself.slotCount() == slots.size() || rival.isPrimary() && !rival.isVoter());
+        if (!changes || stage == Stage.ENDING) {
+            return false;
+        }
+        List<Node> voters = voters();
+        return voters.size() > 1 && !(stage == Stage.TELLING_ALL && confirmation != null && confirmation.isStoredByMajority(voters));
     }
 
     private boolean isSafe(QuorumConfirmation question) {

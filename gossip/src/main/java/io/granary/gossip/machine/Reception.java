@@ -243,6 +243,10 @@ final class Reception {
             extensions(link, sender, heartbeat);
             rollCall.heard(link, heartbeat);
         }
+        if (heartbeat.type() == MessageType.PING && sender.isVoter() && header.ok() && safety.promises().missesVoters(header)) {
+            state.nodes().stream().filter(node -> node.isVoter() && node != sender && node != state.myself)
+                    .forEach(owner -> messages.update(link, owner));
+        }
         if (heartbeat.type() != MessageType.PONG && sure && handOver.agrees(sender, header)) {
             messages.confirmation(link, heartbeat);
         } else if (heartbeat.type() != MessageType.PONG) {

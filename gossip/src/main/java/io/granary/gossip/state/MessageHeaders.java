@@ -78,6 +78,7 @@ final class MessageHeaders {
         boolean standing = state.failover.standing || state.failover.succeeded != null;
         boolean counted = state.data.replication.counted() != null;
         return new BusHeader.Stamp(
-                boot, sequence, answered, promiseMs, standing, state.data.behind, false, counted, state.myself.historyEpoch);
+                boot, sequence, answered, promiseMs, standing, state.data.behind, false, counted, state.myself.historyEpoch,
+                answered == 0 ? state.size() : 0);
     }
 }

@@ -102,7 +102,7 @@ public final class Messages {
         BusHeader.Stamp stamp = header.requireStamp();
         BusHeader.Stamp sure = new BusHeader.Stamp(
                 stamp.boot(), stamp.sequence(), ping.header().requireStamp().sequence(), 0, stamp.standing(), stamp.behind(), true,
-                stamp.counted(), stamp.historyEpoch());
+                stamp.counted(), stamp.historyEpoch(), 0);
         sender.sendAfterSave(link, new BusMessage.Heartbeat(
                 MessageType.PONG, header.with(sure), gossip.contested(link.node), List.of()));
     }

@@ -20,6 +20,12 @@ public final class OwnHandOver {
     public @Nullable Node rival;
 
     /**
+     * Whether this node gives no votes and no promises, because its claim adds or removes a voter, and no majority of the former voters has
+     * stored that yet. Otherwise the nodes that have heard two such changes could form a majority of their own.
+     */
+    public boolean abstains;
+
+    /**
      * Slots that this node claims but has not told other nodes about. If {@code toldReplicas} is true, its own replicas know of
      * them.
      */

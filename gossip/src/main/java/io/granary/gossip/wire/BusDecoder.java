@@ -137,17 +137,19 @@ public final class BusDecoder {
     }
 
     private static BusHeader.@Nullable Stamp stamp(ByteBuffer in) {
+        boolean answer = in.getLong(BusLayout.ANSWERED_AT) != 0;
         return unsigned(in, BusLayout.STAMP_AT) == BusLayout.STAMP_MARK
                 ? new BusHeader.Stamp(
                         in.getLong(BusLayout.BOOT_AT),
                         in.getLong(BusLayout.SEQUENCE_AT),
                         in.getLong(BusLayout.ANSWERED_AT),
-                        unsigned(in, BusLayout.PROMISE_AT),
+                        answer ? unsigned(in, BusLayout.PROMISE_AT) : 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_STANDING) != 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_BEHIND) != 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_SURE) != 0,
                         (in.get(BusLayout.STAMP_FLAGS_AT) & BusLayout.STAMP_COUNTED) != 0,
-                        historyEpoch(in))
+                        historyEpoch(in),
+                        answer ? 0 : unsigned(in, BusLayout.PROMISE_AT))
                 : null;
     }
 
