@@ -23,13 +23,15 @@ import io.granary.node.tls.Certificates;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -67,14 +69,16 @@ final class PeerLogins implements ProblemSource {
     private final Peers peers;
     private final Replication replication;
     private final IntSupplier standalonePorts;
-    private final AtomicBoolean running = new AtomicBoolean();
+    /** The addresses at which a login is being tried. Each has its own thread, because a paused peer answers late. */
+    private final Set<String> running = new ConcurrentSkipListSet<>();
     /** Both by the address of the peer. */
     private final Map<String, Problem> refusals = new ConcurrentSkipListMap<>();
     private volatile Map<String, Peer> chosen = Map.of();
-    /** After the start, only {@link #tick} uses this field and the next two. */
+    /** After the start, only {@link #tick} uses this field and the next three. */
     private @Nullable Secrets tried;
     private int pauseS;
     private int waitedS;
+    private final Set<String> due = new HashSet<>();
 
     /** @param standalonePorts how many standalone servers have a port here at present */
     PeerLogins(Parts node, IntSupplier standalonePorts) {
@@ -125,17 +129,17 @@ final class PeerLogins implements ProblemSource {
         tried = now;
         chosen = present;
         refusals.keySet().retainAll(present.keySet());
-        if (++waitedS >= (refusals.isEmpty() && !isLinkRefused() ? pauseS : Math.min(pauseS, PAUSE_S_AFTER_REFUSAL))
-                && !present.isEmpty() && running.compareAndSet(false, true)) {
+        if (++waitedS >= (refusals.isEmpty() && !isLinkRefused() ? pauseS : Math.min(pauseS, PAUSE_S_AFTER_REFUSAL)) && !present.isEmpty()) {
             waitedS = 0;
             pauseS = Math.min(2 * pauseS, PAUSE_S_MAX);
-            Thread.ofVirtual().name("peer-logins").start(() -> {
-                try {
-                    present.values().forEach(this::tryLogin);
-                } finally {
-                    running.set(false);
-                }
-            });
+            due.addAll(present.keySet());
+        }
+        due.retainAll(present.keySet());
+        for (Peer peer : present.values()) {
+            if (due.contains(peer.address()) && running.add(peer.address())) {
+                due.remove(peer.address());
+                Thread.ofVirtual().name("peer-logins").start(() -> tryLogin(peer));
+            }
         }
     }
 
@@ -183,6 +187,8 @@ final class PeerLogins implements ProblemSource {
                 refused(ProblemCode.CERTIFICATE_REFUSED, peer,
                         "cannot open an encrypted connection to " + peer.address() + " (" + handshake.getMessage() + ")");
             }
+        } finally {
+            running.remove(peer.address());
         }
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.problem.Problems;
 import io.granary.node.problem.Reported;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
@@ -96,6 +97,23 @@ class OperatorTest {
                 assertThat(Reported.in(Site.call(other.port(), "PROBLEMS"))).singleElement().returns("node-login", Reported::code)
                         .returns(List.of(site.servers().getFirst().address()), Reported::nodes);
             }
+        }
+    }
+
+    /** The paused replica does not answer the trial login of its primary. */
+    @Simulated
+    void aPausedNodeDoesNotDelayTheTrialLoginsAtOtherNodes() throws IOException {
+        try (Site site = formed(Setting.DEFAULT, 2, 1)) {
+            int primary = site.shards().getLast().getFirst().port();
+            Site.call(primary, "CONFIG", "SET", "masterauth", "wrong");
+            Pause.ms(3 * Problems.PERIOD_MS);
+            String owner = site.servers().getFirst().address();
+            assertThat(Reported.in(Site.call(primary, "PROBLEMS"))).flatExtracting(Reported::nodes).contains(owner);
+
+            Site.call(site.shards().getLast().getLast().port(), "CLIENT", "PAUSE", LONG_MS, "ALL");
+            Site.call(primary, "CONFIG", "SET", "masterauth", Site.OLD_PASSWORD);
+            Pause.ms(3 * Problems.PERIOD_MS);
+            assertThat(Reported.in(Site.call(primary, "PROBLEMS"))).flatExtracting(Reported::nodes).doesNotContain(owner);
         }
     }
 
