@@ -18,7 +18,8 @@ import java.lang.foreign.MemorySegment;
  * leaf   flags 1 | bytes in use 4, these among them | entries
  * </pre>
  *
- * <p>A leaf lies in the smallest cell that holds it, so half-full leaves waste no memory.
+ * <p>A leaf lies in the smallest cell that holds it, so half-full leaves waste no memory. A subclass may make exceptions
+ * ({@link #fitsSameCell}).
  *
  * <p><b>An operation either succeeds or changes no element.</b> If it needs several cells, it first makes room in steps that do
  * not change the elements: it copies nodes that belong to a snapshot and splits full ones. Each step allocates memory before it
@@ -113,6 +114,14 @@ public abstract class BlockTree extends TreeNodes {
         Layouts.copy(memory, from + removed, memory, target + before + added, behind + slackBytes);
         replaceLeaf(target);
         return target + before;
+    }
+
+    /** Moves the leaf to the smallest cell that holds it, if its cell is larger. The leaf must not refer to other cells. */
+    final void trimLeaf() {
+        if (heap.capacity(leaf) > heap.rounded((long) used(memory, leaf) + slackBytes)) {
+            ownPath();
+            replaceLeaf(copyLeaf(leaf));
+        }
     }
 
     /** A new cell for the leaf. If there is no memory, the leaf keeps its own cell, which may be larger than necessary. */

@@ -14,6 +14,9 @@ import java.util.function.Consumer;
  * the listpack's header. An element that is larger than the limit for leaves has a leaf of its own. As in Redis, leaves that have
  * become small are not joined, because OBJECT ENCODING depends on their number. Ranks begin at 0. The bytes that a caller passes
  * to a method must not lie in the same value.
+ *
+ * <p>Queues grow and shrink at their ends. A leaf would move to another cell for every third element there. So in a long list, the first
+ * and the last leaf have a cell of the full size from the beginning, and keep it while they shrink.
  */
 public final class PlaceTree extends BlockTree {
 
@@ -27,6 +30,11 @@ public final class PlaceTree extends BlockTree {
 
     /** The limit in bytes if the directive limits the number of elements. */
     private static final int SAFE_LIMIT_BYTES = 8192;
+
+    /** A list of this size keeps room in the leaves at its ends. The room is then at most an eighth of its memory. */
+    private static final int ROOMY_LIST_BYTES_MIN = 16 * SAFE_LIMIT_BYTES;
+    /** A new leaf gets room only if it has space for at least so many elements like its first one. */
+    private static final int ROOMY_LEAF_ELEMENTS_MIN = 16;
 
     private final PackedElement element = new PackedElement();
 
@@ -232,8 +240,13 @@ public final class PlaceTree extends BlockTree {
             return splice(at, 0, Math.toIntExact(size));
         }
         boolean before = at != leafEnd();
+        int used = Math.toIntExact(LEAF_HEADER_BYTES + size);
+        int room = Math.min(leafBytesMax, SAFE_LIMIT_BYTES);
+        boolean roomy = isLong() && isOuterLeaf(before) && size * ROOMY_LEAF_ELEMENTS_MIN <= room;
+        trimLeaf();
         makeRoom();
-        long made = allocateLeaf(Math.toIntExact(LEAF_HEADER_BYTES + size));
+        long made = roomy ? allocate(room) : allocateLeaf(used);
+        used(memory, made, used);
         Listpack.writeEnd(memory, made + LEAF_HEADER_BYTES + size);
         if (before) {
             addLeafBefore(made);
@@ -242,6 +255,31 @@ public final class PlaceTree extends BlockTree {
             stepRight();
         }
         return made + LEAF_HEADER_BYTES;
+    }
+
+    private boolean isLong() {
+        return head.bytes() >= ROOMY_LIST_BYTES_MIN;
+    }
+
+    /** Whether the current leaf is the first one, or the last one. */
+    private boolean isOuterLeaf(boolean first) {
+        for (int level = 0; level < height; level++) {
+            if (taken[level] != (first ? 0 : children(level) - 1)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    @Override
+    boolean fitsSameCell(int used, int newUsed) {
+        if (isLong() && (isOuterLeaf(true) || isOuterLeaf(false))) {
+            long capacity = heap.capacity(leaf);
+            if (capacity <= SAFE_LIMIT_BYTES) {
+                return newUsed < capacity;
+            }
+        }
+        return super.fitsSameCell(used, newUsed);
     }
 
     // -- changing and removing
