@@ -129,7 +129,11 @@ final class BlockingKeys {
         }
         long begun = ++time;
         Queue<Head> heads = new PriorityQueue<>(this::compare);
-        lines.byDemand.keySet().stream().filter(concerns).forEach(demand -> enqueue(heads, head(lines, demand), begun));
+        for (Demand demand : lines.byDemand.keySet()) {
+            if (concerns.test(demand)) {
+                enqueue(heads, head(lines, demand), begun);
+            }
+        }
         while (!heads.isEmpty()) {
             KeyWaiter waiter = heads.remove().waiter();
             Demand demand = waiter.demand();

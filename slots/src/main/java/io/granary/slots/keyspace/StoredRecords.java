@@ -9,6 +9,7 @@ import io.granary.slots.tree.CellOwner;
 import io.granary.slots.tree.RemovedTrees;
 import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
@@ -71,7 +72,9 @@ abstract sealed class StoredRecords implements CellOwner permits WritableRecords
 
     /** As {@link #find(MemorySegment, long, int, long)} for a key in an array. */
     public final long find(byte[] key) {
-        return find(Layouts.nativeCopy(key), 0, key.length);
+        try (Arena arena = Arena.ofConfined()) {
+            return find(arena.allocateFrom(Layouts.BYTE, key), 0, key.length);
+        }
     }
 
     /** The keyed hash of any bytes. All stores of a process have the same one. */
