@@ -19,10 +19,10 @@ import io.netty.buffer.Unpooled;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +40,7 @@ final class RedisTable {
 
     private final NodeLog log;
     private final Request request = new Request();
+    private final DoubleText numberText = new DoubleText();
     private Arena arena = Arena.ofConfined();
     private MemorySegment arguments = arena.allocate(FIRST_BYTES);
     /** Set by {@link #begin}, before any script can call a command. */
@@ -164,17 +165,11 @@ final class RedisTable {
         if (call.count() == 0) {
             throw new CommandException("ERR Please specify at least one argument for this redis lib call");
         }
-        List<byte[]> values = new ArrayList<>(call.count());
+        byte[][] values = new byte[call.count()][];
         long length = 0;
-        for (Object argument : call.arguments()) {
-            byte[] bytes = switch (argument) {
-                case LuaString text -> text.bytes();
-                case Double number -> DoubleText.of(number).getBytes(StandardCharsets.US_ASCII);
-                case null, default -> throw new CommandException(
-                        "ERR Lua redis lib command arguments must be strings or integers");
-            };
-            values.add(bytes);
-            length += bytes.length;
+        for (int i = 0; i < values.length; i++) {
+            values[i] = bytesOf(call.get(i + 1));
+            length += values[i].length;
         }
         HeapRoom.requireWithin(HeapLimit.SCRIPT_CALL, length);
         if (length > Integer.MAX_VALUE) {
@@ -188,6 +183,17 @@ final class RedisTable {
             request.add(at, bytes.length);
             at += bytes.length;
         }
+    }
+
+    private byte[] bytesOf(@Nullable Object argument) {
+        if (argument instanceof LuaString text) {
+            return text.bytes();
+        }
+        if (argument instanceof Double number) {
+            numberText.write(number);
+            return Arrays.copyOf(numberText.bytes(), numberText.length());
+        }
+        throw new CommandException("ERR Lua redis lib command arguments must be strings or integers");
     }
 
     private void makeRoom(long bytes) {

@@ -33,9 +33,9 @@ final class ReplyToLua {
         return switch (type) {
             case '+' -> field("ok", line());
             case '-' -> RedisTable.countedError(state, line());
-            case ':' -> (double) Long.parseLong(text());
+            case ':' -> (double) integer();
             case '$' -> bulk();
-            case '*' -> array((int) Long.parseLong(text()));
+            case '*' -> array((int) integer());
             case '_' -> {
                 line();
                 yield null;
@@ -44,11 +44,11 @@ final class ReplyToLua {
             case ',' -> field("double", number(text()));
             case '(' -> field("big_number", line());
             case '=' -> verbatim();
-            case '%' -> map(Integer.parseInt(text()));
-            case '~' -> set(Integer.parseInt(text()));
+            case '%' -> map((int) integer());
+            case '~' -> set((int) integer());
             case '|' -> {
                 // Lua has no place for the attributes of a reply.
-                map(Integer.parseInt(text()));
+                map((int) integer());
                 yield next();
             }
             default -> throw new IllegalStateException("no reply begins with " + type);
@@ -77,6 +77,17 @@ final class ReplyToLua {
         return line;
     }
 
+    private long integer() {
+        byte next = reply.readByte();
+        boolean negative = next == '-';
+        long value = negative ? 0 : next - '0';
+        for (next = reply.readByte(); next != '\r'; next = reply.readByte()) {
+            value = 10 * value + next - '0';
+        }
+        reply.skipBytes(1);
+        return negative ? -value : value;
+    }
+
     private String text() {
         int length = reply.bytesBefore((byte) '\r');
         String text = reply.readCharSequence(length, StandardCharsets.US_ASCII).toString();
@@ -92,7 +103,7 @@ final class ReplyToLua {
     }
 
     private @Nullable Object bulk() {
-        int length = Integer.parseInt(text());
+        int length = (int) integer();
         if (length < 0) {
             return false;
         }

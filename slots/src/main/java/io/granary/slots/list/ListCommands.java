@@ -223,13 +223,11 @@ public final class ListCommands {
         source.prepareRemoval(moved, 1);
         ListCursor cursor = source.from(moved, false);
         cursor.next();
-        PackedElement element = cursor.element();
         try (Arena arena = Arena.ofConfined()) {
             // the element is copied, because a change may move the list that contains it
-            MemorySegment copy = arena.allocate(Math.max(1, element.length()));
-            MemorySegment.copy(element.bytes(), element.offset(), copy, 0, element.length());
-            pushMoved(call, target, to, copy, element.length());
-            call.reply().bulk(copy, 0, element.length());
+            MemorySegment copy = cursor.element().copyIn(arena);
+            pushMoved(call, target, to, copy, (int) copy.byteSize());
+            call.reply().bulk(copy, 0, copy.byteSize());
         }
         if (target == source && to == ListEnd.LEFT && from == ListEnd.LEFT) {
             source.remove(1, 1);

@@ -107,6 +107,15 @@ public final class PackedElement {
         return length == otherLength && Layouts.equal(bytes, offset, other, otherOffset, length);
     }
 
+    /** A copy of the bytes in native memory. */
+    public MemorySegment copyIn(Arena arena) {
+        if (isUnwritten) {
+            MemorySegment text = arena.allocate(IntegerText.BYTES_MAX);
+            return text.asSlice(0, IntegerText.write(integer, text));
+        }
+        return arena.allocateFrom(ValueLayout.JAVA_BYTE, bytes, ValueLayout.JAVA_BYTE, offset, length);
+    }
+
     /** A copy of the bytes. */
     public byte[] toArray() {
         write();
