@@ -40,21 +40,21 @@ public record StrayKeys(Map<NodeReport, SlotSet> slots) {
      * Waits while the source of a move deletes its keys of the moved slots. Until then the cluster counts them twice, and the source cannot
      * leave. Returns also if the node fails, or if the number of these keys does not fall any more.
      */
-    public static void awaitDeletion(Address source, Access access) {
+    public static void awaitDeletion(Address source, SlotSet moved, Access access) {
         try {
-            long left = at(source, access);
+            long left = at(source, moved, access);
             while (left > 0) {
                 long before = left;
-                left = Deadline.inMs(STALL_MS).await(() -> at(source, access) < before) ? at(source, access) : 0;
+                left = Deadline.inMs(STALL_MS).await(() -> at(source, moved, access) < before) ? at(source, moved, access) : 0;
             }
         } catch (IOException _) {
             // The node finishes the deletion after its next start.
         }
     }
 
-    private static long at(Address address, Access access) throws IOException {
+    private static long at(Address address, SlotSet moved, Access access) throws IOException {
         NodeReport node = NodeReport.of(address, access);
-        return node.reachable() && node.isPrimary() ? Arrays.stream(counts(node, SlotSet.ALL.minus(node.slots()), access)).asLongStream().sum() : 0;
+        return node.reachable() && node.isPrimary() ? Arrays.stream(counts(node, moved.minus(node.slots()), access)).asLongStream().sum() : 0;
     }
 
     /**

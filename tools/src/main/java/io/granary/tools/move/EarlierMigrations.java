@@ -1,5 +1,6 @@
 package io.granary.tools.move;
 
+import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
@@ -51,8 +52,9 @@ public final class EarlierMigrations {
                     tell.accept(ended.hasSucceeded() ? "It is done" : "It was rolled back (" + ended.outcome() + ")");
                 }
             }
-            if (jobs.stream().anyMatch(MigrationJob::isExport)) {
-                StrayKeys.awaitDeletion(source.address(), access);
+            SlotSet exported = jobs.stream().filter(MigrationJob::isExport).map(MigrationJob::slots).reduce(SlotSet.EMPTY, SlotSet::plus);
+            if (!exported.isEmpty()) {
+                StrayKeys.awaitDeletion(source.address(), exported, access);
             }
         } catch (ErrorReply _) {
             // This node does not support such migrations.

@@ -67,7 +67,8 @@ public final class PlanRun {
      * node migrates whole ranges, it cannot move slots key by key, and vice versa. So the moves of whole ranges run first.
      */
     public void run() throws IOException {
-        run(ways.keySet().stream().filter(move -> ways.get(move) instanceof Migrations).toList());
+        List<Move> migrations = ways.keySet().stream().filter(move -> ways.get(move) instanceof Migrations).toList();
+        run(migrations);
         List<Move> left = ways.keySet().stream().filter(move -> ways.get(move) instanceof KeyByKey).toList();
         while (!left.isEmpty() && !stop.isSet()) {
             List<Move> next = oneWay(left);
@@ -80,8 +81,8 @@ public final class PlanRun {
             left = left.stream().filter(move -> !next.contains(move)).toList();
         }
         spread();
-        for (String source : ways.keySet().stream().filter(move -> ways.get(move) instanceof Migrations).map(Move::source).distinct().toList()) {
-            StrayKeys.awaitDeletion(node(source).address(), access);
+        for (Move move : migrations) {
+            StrayKeys.awaitDeletion(node(move.source()).address(), SlotSet.of(move.ranges()), access);
         }
     }
 
