@@ -6,12 +6,13 @@ import java.util.function.LongConsumer;
 
 /**
  * Slows a snapshot down so that clients come first. The snapshot thread works in turns. While the node serves clients, the turns
- * are short, and the thread rests after each turn for as long as the turn took. A slot migration rests only while clients
- * suffer ({@link Restraint}).
+ * are short, and the thread rests for as long as a turn took: after each turn on a busy node, and after several turns on a quiet one. A
+ * slot migration rests only while clients suffer ({@link Restraint}).
  *
  * <p><b>Why the thread rests.</b> An event loop and a snapshot thread may share a core. If the snapshot thread never rests, the
  * kernel lets it run for some milliseconds at a time, and each command may have to wait that long. If it gives up the core
- * thousands of times a second, it delays an event loop by one turn at most.
+ * thousands of times a second, it delays an event loop by a few turns at most. But even the shortest sleep takes longer than two turns,
+ * so a rest after each turn would triple the time of a snapshot for the sake of a few commands.
  *
  * <p><b>The length of a turn</b> is measured. The first turns of a process are many times slower, because the code is not compiled
  * yet, and a lock is held during a part of each turn. The fastest of several turns counts, because the others were delayed
@@ -44,6 +45,9 @@ public final class Pace {
         }
     }
 
+    /** A snapshot rests when clients have run so many commands since its last rest, or when it has worked for so long. */
+    private static final int COMMANDS_BETWEEN_RESTS = 4;
+    private static final long WORK_NANOS_MAX = TimeUnit.MICROSECONDS.toNanos(500);
     private static final int TURN_BYTES_MIN = 1024;
     private static final int TURNS_MEASURED = 8;
     private static final long UNTOLD = -1;
@@ -59,6 +63,9 @@ public final class Pace {
     private long servedSoFar;
     private long servedNanos;
     private long turnNanos;
+    private long servedBeforeRest;
+    /** The duration of the turns since the last rest. */
+    private long workedNanos;
     /** The duration of the turn, if {@link #turned} was called. */
     private long tookNanos = UNTOLD;
     private int bytes = TURN_BYTES_MIN;
@@ -74,6 +81,7 @@ public final class Pace {
         this.sleep = sleep;
         this.purpose = purpose;
         servedSoFar = demand.commands();
+        servedBeforeRest = servedSoFar;
         turnNanos = clock.nanos();
         restraint = new Restraint(turnNanos, servedSoFar);
         servedNanos = turnNanos - SERVING_NANOS;
@@ -97,11 +105,24 @@ public final class Pace {
         tookNanos = UNTOLD;
         measure(took);
         if (serving) {
-            long nanos = purpose == Purpose.MOVE ? Math.min(took, worthNanos) * restraint.rests(now, count, demand.waitNanos()) : took;
+            long nanos = switch (purpose) {
+                case SNAPSHOT -> isRestDue(took, count) ? took : 0;
+                case MOVE -> Math.min(took, worthNanos) * restraint.rests(now, count, demand.waitNanos());
+            };
             sleep.accept(Math.min(nanos, purpose.restNanosMax));
         }
         turnNanos = clock.nanos();
         return serving ? bytes : purpose.turnBytesMax;
+    }
+
+    private boolean isRestDue(long took, long served) {
+        workedNanos += took;
+        if (served - servedBeforeRest < COMMANDS_BETWEEN_RESTS && workedNanos < WORK_NANOS_MAX) {
+            return false;
+        }
+        servedBeforeRest = served;
+        workedNanos = 0;
+        return true;
     }
 
     private void measure(long nanos) {

@@ -55,12 +55,21 @@ class PaceTest {
     }
 
     @Test
-    void whileClientsAreServedItRestsAsLongAsItWorks() {
+    void onABusyNodeItRestsAsLongAsItWorks() {
         for (int i = 0; i < TURNS; i++) {
-            served++;
+            served += 10;
             turn(100);
         }
         assertThat(restedNanos).isEqualTo(TimeUnit.MICROSECONDS.toNanos(100 * TURNS));
+    }
+
+    @Test
+    void onAQuietNodeItRestsOnlyTwiceInAMillisecond() {
+        for (int i = 0; i < TURNS; i++) {
+            served += i % 5 == 0 ? 1 : 0;
+            turn(50);
+        }
+        assertThat(restedNanos).isEqualTo(TimeUnit.MICROSECONDS.toNanos(50 * TURNS / 10));
     }
 
     /** Runs a slot move for one second, in which clients run this number of commands. Returns how long the move has paused. */
