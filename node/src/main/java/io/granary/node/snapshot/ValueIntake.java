@@ -5,14 +5,12 @@ import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbValue;
 import io.granary.slots.command.ByteKind;
 import io.granary.slots.command.CollectionLimits;
-import io.granary.slots.command.TreeGrowth;
 import io.granary.slots.command.ValueKind;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.slots.tree.ByteTree;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -25,14 +23,14 @@ public final class ValueIntake {
 
     private ValueIntake() {}
 
-    /** Whether a value is a string or another sequence of bytes that should not be in memory twice. */
+    /** Whether a value was read as a whole, and should not be in memory twice. */
     static boolean isLong(RdbValue value) {
-        return value.bytes().length() > COPIED_BYTES_MAX
-                && (value.type() == ValueType.STRING || DataTypes.KINDS.of(value.type()) instanceof ByteKind);
+        return value.bytes().length() > COPIED_BYTES_MAX && (value.type() == ValueType.STRING || value.type() == ValueType.STREAM
+                || DataTypes.KINDS.of(value.type()) instanceof ByteKind);
     }
 
     /**
-     * Stores a value under a new key. Returns its record. A {@linkplain #isLong long} value is empty afterwards.
+     * Stores a value under a new key. Returns its record. A {@linkplain #isLong long} value has lost its bytes afterwards.
      *
      * @param limits decide how the value is encoded
      * @throws RdbException if the value is damaged, with the reason; a part of it may be in the store
@@ -67,8 +65,7 @@ public final class ValueIntake {
     private static long insertLong(
             SlotStore store, MemorySegment key, long keyOffset, int keyLength, long hash, NativeBytes bytes, int kind, long expiryMs) {
         if (ValueType.ofKind(kind) != ValueType.STRING) {
-            ByteTree tree = store.newTrees().bytes();
-            long head = TreeGrowth.create(tree, store, () -> bytes.drain(tree::append));
+            long head = DataTypes.KINDS.of(ValueType.ofKind(kind)).tree(store, bytes);
             return store.putTree(key, keyOffset, keyLength, hash, head, kind, expiryMs);
         }
         long record = store.lengthen(store.insert(key, keyOffset, keyLength, hash, key, 0, 0, kind, expiryMs), hash, bytes.length());

@@ -12,11 +12,12 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** The types whose format begins with a length are written in pieces, from the place where they are stored. */
+/** The types that a snapshot writes or loads in a way of their own if a value is large. */
 class LargeValuesInFilesTest {
 
     private static final int VALUE_BYTES = 2_500_000;
-    private static final List<LargeValue> VALUES = List.of(LargeValue.STRING, LargeValue.BITMAP, LargeValue.JSON, LargeValue.TOP_K);
+    private static final List<LargeValue> VALUES =
+            List.of(LargeValue.STRING, LargeValue.BITMAP, LargeValue.JSON, LargeValue.TOP_K, LargeValue.STREAM);
 
     private static EmbeddedCluster start(String... directives) throws IOException {
         EmbeddedCluster cluster = EmbeddedCluster.start(1, directives);

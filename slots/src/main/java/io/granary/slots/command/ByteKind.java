@@ -4,6 +4,7 @@ import io.granary.slots.keyspace.PackedValue;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.packed.Listpack;
 import io.granary.slots.packed.ListpackBuilder;
+import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.ByteTree;
 import io.granary.slots.tree.Trees;
@@ -58,6 +59,12 @@ public abstract class ByteKind implements ValueKind {
     @Override
     public final long tree(SlotStore store, MemorySegment bytes, long offset, long length) {
         return newTree(store.newTrees().bytes(), store, bytes, offset, length);
+    }
+
+    @Override
+    public final long tree(SlotStore store, NativeBytes bytes) {
+        ByteTree tree = store.newTrees().bytes();
+        return TreeGrowth.create(tree, store, () -> bytes.drain(tree::append));
     }
 
     @Override

@@ -115,6 +115,11 @@ public interface ValueKind {
         throw new IllegalStateException("a " + type().text() + " begins as a packed value");
     }
 
+    /** As the other method. The buffer may lose its bytes meanwhile, so that a long value is not in memory twice. */
+    default long tree(SlotStore store, NativeBytes bytes) {
+        return tree(store, bytes.segment(), 0, bytes.length());
+    }
+
     /**
      * Packs the elements of a leaf in the format of a small value of this type. So code that writes, sends or copies a large
      * value can treat it as a sequence of small ones.

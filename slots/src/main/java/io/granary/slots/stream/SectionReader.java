@@ -4,6 +4,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.packed.Listpack;
+import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.packed.PackedElement;
 import io.granary.slots.tree.IdTree;
 import java.lang.foreign.MemorySegment;
@@ -48,15 +49,24 @@ final class SectionReader {
      * @throws CommandException if the listpack contains anything else, or sections that cannot follow the earlier ones
      */
     static void add(StreamValue stream, MemorySegment bytes, long listpack) {
-        new SectionReader(stream, bytes, listpack).run();
+        new SectionReader(stream, bytes, listpack).run(null);
     }
 
-    private void run() {
+    /** As {@link #add}. The buffer gives up the memory of the entries that were added. */
+    static void take(StreamValue stream, NativeBytes listpack) {
+        new SectionReader(stream, listpack.segment(), 0).run(listpack);
+    }
+
+    private void run(@Nullable NativeBytes taken) {
+        long kept = at;
         while (!Listpack.isEnd(bytes, at)) {
             long code = integer();
             require(StreamSection.isCode(code));
             switch (StreamSection.of(code)) {
-                case NODE -> node();
+                case NODE -> {
+                    node();
+                    kept = taken == null ? kept : taken.release(kept, at);
+                }
                 case FACTS -> facts();
                 case GROUP -> group();
                 case PENDING -> pending();

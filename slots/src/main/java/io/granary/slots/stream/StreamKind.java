@@ -11,6 +11,7 @@ import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.ListpackBuilder;
+import io.granary.slots.packed.NativeBytes;
 import io.granary.slots.tree.IdTree;
 import io.granary.slots.tree.Trees;
 import io.granary.slots.tree.ValueHead;
@@ -60,10 +61,19 @@ public final class StreamKind implements ValueKind {
 
     @Override
     public long tree(SlotStore store, MemorySegment bytes, long listpack, long length) {
+        return create(store, stream -> SectionReader.add(stream, bytes, listpack));
+    }
+
+    @Override
+    public long tree(SlotStore store, NativeBytes bytes) {
+        return create(store, stream -> SectionReader.take(stream, bytes));
+    }
+
+    private static long create(SlotStore store, java.util.function.Consumer<StreamValue> addSections) {
         IdTree tree = store.newTrees().stream();
         return TreeGrowth.create(tree, store, () -> {
             StreamValue stream = new StreamValue(tree);
-            SectionReader.add(stream, bytes, listpack);
+            addSections.accept(stream);
             SectionReader.requireConsumers(stream);
         });
     }
