@@ -37,10 +37,11 @@ import org.jspecify.annotations.Nullable;
  * slot, because after a partition the owner itself may not be able to tell.
  * (4) A primary that becomes a replica of its shard's new primary hands over all slots at once.
  *
- * <p>ONE PRIMARY FOR EACH SHARD. A primary and its replicas follow a replica that has taken its place, even if that replica claims only some
- * of the slots. The shard's history continues there, so the former primary has no better data for the other slots. If it kept them, the
- * elections of the two nodes would contest each other for ever. An equal shard ID alone is no proof of such a failover: a wrong guess would
- * cost all keys of a primary.
+ * <p>ONE PRIMARY FOR EACH SHARD. A primary follows its own replica that has taken its place, even if that replica claims only some of the
+ * slots. The shard's history continues there, so the former primary has no better data for the other slots. If it kept them, the
+ * elections of the two nodes would contest each other for ever. An equal shard ID is no proof of such a failover: a replica that was reset
+ * keeps it, and may get slots by a move. The source of such a move has seen the reset, but its other replicas may have missed it. So they
+ * follow only when their primary does.
  *
  * <p>WHEN A SLOT IS LOST, its keys are deleted here: the new owner has its own copy, or an operator has forced the change.
  * If the keys were kept, deleted data would reappear when the slot returns.
@@ -116,8 +117,8 @@ public final class SlotClaims {
         gain.succeeded.forEach(owner -> state.succeeds(claimer, owner));
         store(gain);
         if (mine != null && gain.fromMine > 0 && !gain.reopened) {
-            if (predecessor == mine && epoch > mine.configEpoch) {
-                state.release(mine.slots());
+            if (predecessor == me && mine == me && epoch > me.configEpoch) {
+                state.release(me.slots());
             }
             lost(claimer, mine, slots.size() == gain.fromMine);
         }

@@ -335,14 +335,20 @@ final class SlotClaimsTest {
         assertEquals(b.id, subject.view.myself().primary());
     }
 
+    /** While this replica was away, its sibling may have been reset, and may have got these slots by a move. */
     @Test
-    void aReplicaFollowsTheSiblingThatHasReplacedItsPrimaryWithFewerSlots() {
+    void aReplicaFollowsASiblingWithSomeSlotsOnlyWhenItsPrimaryDoes() {
         claims(a, 3, SlotSet.range(0, 3));
         subject.ask(new OperatorRequest.Replicate(a.id.hex(), false));
         b.primary = a.id;
         claims(b, 3, SlotSet.range(0, 3));
         b.primary = null;
         claims(b, 5, SlotSet.range(0, 2));
+        assertEquals(a.id, subject.view.myself().primary());
+        assertEquals(a.id, owner(3));
+
+        a.primary = b.id;
+        claims(a, 5, SlotSet.range(0, 2));
         assertEquals(b.id, subject.view.myself().primary());
     }
 
