@@ -55,6 +55,8 @@ public record BusHeader(
     public static final int READS_PIECES = 1 << 16;
     /** Before a vote, the sender tells the candidate the epochs and slots of all primaries. Release 0.2 and other servers do not. */
     public static final int TELLS_ALL_OWNERS = 1 << 17;
+    /** The sender gives no votes and no promises, because its claim changes the set of voters and is not confirmed yet. */
+    public static final int ABSTAINS = 1 << 18;
 
     /**
      * Data that Granary nodes exchange in header bytes that Redis and Valkey leave zero and do not read. {@code boot} is a

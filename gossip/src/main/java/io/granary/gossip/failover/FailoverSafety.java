@@ -61,6 +61,7 @@ public final class FailoverSafety {
         if (header.isPrimary()) {
             sender.paused = header.has(BusHeader.PAUSED);
         }
+        sender.abstains = header.has(BusHeader.ABSTAINS);
         boolean behind = header.stamp() != null && header.stamp().behind();
         sender.waited |= sender.behind && !behind;
         sender.behind = behind;

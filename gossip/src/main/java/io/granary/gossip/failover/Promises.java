@@ -134,7 +134,8 @@ public final class Promises {
      * to the primary does not forbid the vote if the candidate will wait until the primary has paused its writes.
      */
     boolean forbid(Node candidate, BusHeader request) {
-        if (state.nowMs <= voterSinceMs + 2 * longestMs(state) || state.handOver.abstains) {
+        // no voter confirms the claim of a node that is behind, so only its replica can continue that claim
+        if (state.nowMs <= voterSinceMs + 2 * longestMs(state) || state.handOver.abstains && candidate.primary != state.myself) {
             return true;
         }
         Node primary = candidate.primary;

@@ -179,14 +179,20 @@ final class OpenClaim {
         return voters;
     }
 
-    /** See {@link OwnHandOver#abstains}. A single voter makes one change at a time, and needs the promises of the new voter at once. */
+    /**
+     * See {@link OwnHandOver#abstains}. Two voters may get further ones without this: each majority of up to four nodes includes one of them.
+     * Other nodes that abstain cannot speak for the former voters.
+     */
     boolean changesVotersUnheard() {
-        boolean changes = !back && (state.myself.slotCount() == slots.size() || rival.isPrimary() && !rival.isVoter());
-        if (!changes || stage == Stage.ENDING) {
+        boolean adds = state.myself.slotCount() == slots.size();
+        boolean removes = rival.isPrimary() && !rival.isVoter();
+        if (back || stage == Stage.ENDING || !adds && !removes) {
             return false;
         }
         List<Node> voters = voters();
-        return voters.size() > 1 && !(stage == Stage.TELLING_ALL && confirmation != null && confirmation.isStoredByMajority(voters));
+        boolean heard = stage == Stage.TELLING_ALL && confirmation != null
+                && confirmation.isStoredByMajority(voters.stream().filter(voter -> !voter.abstains).toList());
+        return !heard && voters.size() >= (removes ? 2 : 3);
     }
 
     private boolean isSafe(QuorumConfirmation question) {

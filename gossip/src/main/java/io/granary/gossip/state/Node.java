@@ -80,6 +80,9 @@ public final class Node {
     /** Whether it has paused its writes. */
     public boolean paused;
 
+    /** Whether it has said that it abstains: see {@link OwnHandOver#abstains}. */
+    public boolean abstains;
+
     /**
      * The epoch of the last election that another node of the shard may have won; 0 if there is none (see {@code
      * UnresolvedElections}).

@@ -46,14 +46,18 @@ class ChangingVotersTest {
     }
 
     @Simulated
-    void twoEmptyPrimariesHaveUnconfirmedClaims() {
+    void threeEmptyPrimariesHaveUnconfirmedClaims() {
         DurableNode p5 = cluster.newMember("P5");
+        DurableNode p6 = cluster.newMember("P6");
         cluster.awaitCountedReplicas();
         moveUntilClaim(cluster.p1, 0, 0, p4);
-        List.of(cluster.p1, cluster.p2).forEach(node -> p4.host().cutTowards(node.host()));
-        moveUntilClaim(cluster.p3, 16_383, 16_383, p5);
+        cluster.cutOff(p4, true);
+        moveUntilClaim(cluster.p2, 5461, 5461, p5);
+        cluster.cutOff(p5, true);
+        moveUntilClaim(cluster.p3, 16_383, 16_383, p6);
 
         cluster.cutOffMachine(cluster.p1, cluster.p2);
+        cluster.connect(List.of(cluster.p3, r2, p4, p5, p6));
         requireOneWriter();
     }
 
@@ -83,9 +87,27 @@ class ChangingVotersTest {
         cluster.await("P5 is sure", () -> p5.view().handOvers().none());
 
         cluster.cutOffMachine(cluster.p1, cluster.p2);
-        cluster.p1.host().healTowards(cluster.p2.host());
-        cluster.p2.host().healTowards(cluster.p1.host());
+        cluster.connect(List.of(cluster.p1, cluster.p2));
         requireOneWriter();
+    }
+
+    /** No voter confirms the claim of a node that has lost its data. With two voters, its replica needs its vote. */
+    @Simulated
+    void aTargetThatLosesItsDataDuringItsClaimVotesForItsReplica() {
+        DurableNode r4 = cluster.newReplica("R4", p4);
+        moveUntilClaim(cluster.p3, 10_922, 16_383, cluster.p2);
+        cluster.awaitCountedReplicas();
+        assertThat(cluster.p1.ask("SET", "{b}", "moved")).isEqualTo("OK");
+        moveUntilClaim(cluster.p1, 0, 5460, p4);
+        cluster.cutOffMachine(p4, r4);
+        Pause.ms(100);
+
+        p4.loseData();
+        cluster.nodes().forEach(node -> cluster.cutOff(node, false));
+        p4.start();
+
+        cluster.await("the cluster is whole", cluster::isWhole);
+        assertThat(r4.ask("GET", "{b}")).isEqualTo("moved");
     }
 
     private static void moveUntilClaim(DurableNode source, int first, int last, DurableNode target) {
@@ -104,6 +126,9 @@ class ChangingVotersTest {
                 if (node.accepts("SET", key, "1")) {
                     acknowledged.add(key);
                 }
+            }
+            if (!acknowledged.isEmpty()) {
+                assertThat(cluster.p2.ask("EXISTS", acknowledged.getLast())).as("a read at P2").isNotEqualTo("0");
             }
             Pause.ms(NODE_TIMEOUT_MS / 2);
         }

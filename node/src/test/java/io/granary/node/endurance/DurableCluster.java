@@ -224,6 +224,11 @@ final class DurableCluster implements AutoCloseable {
         }
     }
 
+    /** Repairs the links between some nodes. */
+    void connect(List<DurableNode> group) {
+        group.forEach(one -> group.stream().filter(other -> other != one).forEach(other -> one.host().healTowards(other.host())));
+    }
+
     /** Cuts or repairs all links of a node to other nodes. */
     void cutOff(DurableNode node, boolean cut) {
         for (DurableNode other : all) {

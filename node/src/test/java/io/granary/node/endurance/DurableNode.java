@@ -15,6 +15,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** A node of a {@link DurableCluster}, with a simulated machine of its own. Its name is that of the host in the log of the play. */
@@ -24,6 +25,7 @@ final class DurableNode {
     private final TrialDisk disk = new TrialDisk();
     private final EmbeddedNode node;
     private final NodeId id;
+    private final Path folder;
     /** Also false while the process begins or ends. */
     private boolean running = true;
 
@@ -31,7 +33,9 @@ final class DurableNode {
     DurableNode(String name, List<String> directives) {
         host = Simulation.newHost(name);
         host.enter();
-        node = EmbeddedCluster.unformed(new ClusterPlan(1, 0, 0, directives, _ -> Surroundings.MACHINE.with(notingRenames()))).node(0);
+        EmbeddedCluster alone = EmbeddedCluster.unformed(new ClusterPlan(1, 0, 0, directives, _ -> Surroundings.MACHINE.with(notingRenames())));
+        node = alone.node(0);
+        folder = alone.directory().resolve(Integer.toString(node.port()));
         id = node.id();
         Simulation.outside().enter();
     }
@@ -106,6 +110,12 @@ final class DurableNode {
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
+    }
+
+    /** Ends the process, and deletes all files but nodes.conf. */
+    void loseData() {
+        fail(false);
+        disk.erase(folder, Set.of("log", "nodes.conf"));
     }
 
     void start() {
