@@ -79,7 +79,7 @@ final class ActiveAof implements LogWriter.Listener, AutoCloseable {
             return null;
         }
         String id = historyId == null ? history.ids().id() : historyId;
-        int database = historyId == null ? history.databaseInFile() : -1;
+        int database = historyId == null ? history.lastDatabaseInFile() : -1;
         LogCopy copy = new LogCopy(history, file, Objects.requireNonNull(history.reader(history.offset())), id, database, continues);
         writer.continueIn(copy);
         return copy;

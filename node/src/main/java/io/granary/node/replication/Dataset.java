@@ -122,9 +122,8 @@ public final class Dataset {
             return;
         }
         replay(point.id(), point.offset());
-        if (replica) {
-            select(point.database());
-        } else {
+        select(point.database());
+        if (!replica) {
             history.lead(ids.from(point.offset(), behind ? ids.epochOf(point.id(), point.offset()) : ids.configEpoch()));
             begunAt = point;
         }

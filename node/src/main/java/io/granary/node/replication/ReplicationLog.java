@@ -63,6 +63,8 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     // Below: guarded by the lock.
     private final LogBlocks blocks;
     private int database = Effects.NO_DATABASE;
+    /** The database that the stream had selected when {@link #database} was reset last. */
+    private int formerDatabase = Effects.NO_DATABASE;
 
     /**
      * @param allocator allocates the blocks; called when the first one is needed
@@ -130,6 +132,17 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     /** As {@link #database}, but the number that this database has in files. */
     public int databaseInFile() {
         return DatabaseNumbers.inFile(database(), clustered);
+    }
+
+    /**
+     * As {@link #databaseInFile}, but also if this primary's next change would select a database again. A node's own files need this: the node may
+     * become a replica before it writes, and its primary's stream then continues without a selection.
+     */
+    public int lastDatabaseInFile() {
+        lock.lock();
+        int at = database == Effects.NO_DATABASE ? formerDatabase : database;
+        lock.unlock();
+        return DatabaseNumbers.inFile(at, clustered);
     }
 
     /** Sets the selected database by its number in files. The stream continues there. */
@@ -232,6 +245,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
     private void write(boolean on) {
         lock.lock();
         active = on;
+        formerDatabase = database == Effects.NO_DATABASE ? formerDatabase : database;
         database = Effects.NO_DATABASE;
         // a new primary may have received changes that are not in its append-only file yet, or that its replicas lack
         noteChange(Effects.NO_SLOT);
@@ -255,6 +269,7 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
             // before a new offset is published, so that no reader looks for it in a block of the old history
             generation++;
             blocks.drop();
+            formerDatabase = Effects.NO_DATABASE;
             if (ends != null) {
                 // the offsets of the old history say nothing about the new one
                 ends = new SlotEnds(clustered);

@@ -92,6 +92,14 @@ class DatasetTest {
         assertThat(dataset.synced()).isTrue();
     }
 
+    /** The primary may become a replica, and the stream of the file's history then goes on in that database. */
+    @Test
+    void theNextFileOfAPrimaryNamesTheDatabaseOfItsLastFile() {
+        dataset.restore(FILE, false);
+        assertThat(history.databaseInFile()).isNegative();
+        assertThat(history.lastDatabaseInFile()).isEqualTo(3);
+    }
+
     @Test
     void aPrimaryThatChangedNothingBecomesAReplicaInTheHistoryOfItsFile() {
         dataset.restore(FILE, false);
