@@ -183,13 +183,15 @@ public final class ClusterClient implements AutoCloseable {
         return askAll(0, key, List.of(request("UNWATCH"), request("WATCH", key), request("GET", key))).getLast();
     }
 
-    /** Runs a transaction at the node that watches the key. Returns the replies of its requests; none if it has not run. */
+    /** Runs a transaction at the node that watches the key. Returns its replies: none if the key has changed, null after a refusal. */
     List<Frame> transactionIfUnchanged(String key, List<String[]> requests) throws IOException {
         List<Frame> replies = Objects.requireNonNull(send(new Place(lastOwnerOf(key), 0), asTransaction(requests)));
         if (replies.getLast() instanceof Frame.Array results) {
             return results.items();
-        } else if (replies.getLast() instanceof Frame.Null || refusal(replies) != null) {
+        } else if (replies.getLast() instanceof Frame.Null) {
             return List.of();
+        } else if (refusal(replies) != null) {
+            return null;
         }
         throw new AssertionError("a transaction has failed: " + replies);
     }

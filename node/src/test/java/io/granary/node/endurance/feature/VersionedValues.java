@@ -31,6 +31,7 @@ final class VersionedValues implements ProductionFeature {
     private static final Pattern SNAPSHOT = Pattern.compile("Starting BGSAVE|rewriting started|saving started|-> snapshotting");
     private static final int SNAPSHOT_WAIT_MS = 500;
     private static final int CHANGES_PER_SNAPSHOT = 6;
+    private static final int REFUSALS_MAX = 3;
     /** After so many versions, the value is deleted and begins anew. */
     private static final int VERSIONS_PER_LIFE = 30;
     /** An element is removed so many versions after it was added. */
@@ -44,6 +45,8 @@ final class VersionedValues implements ProductionFeature {
     private final List<Value> values = new ArrayList<>();
     /** The clients often change this one at the same time. */
     private Value contested;
+
+    private enum Change { DONE, OVERTAKEN, REFUSED }
 
     /** In the requests, %1$s is the key, %2$d the version, %3$s a new element, and %4$s an old one. */
     private enum Type {
@@ -138,7 +141,13 @@ final class VersionedValues implements ProductionFeature {
     @Override
     public void check(ClusterClient client) throws IOException {
         for (Value value : values) {
-            assertThat(value.change(client)).as("%s changes without a competitor", value.key).isTrue();
+            // the pause of a failover that has failed may end with a refusal, as clients expect
+            Change change = value.change(client);
+            for (int attempt = 0; change == Change.REFUSED && attempt < REFUSALS_MAX; attempt++) {
+                Pause.afterAttempt(attempt);
+                change = value.change(client);
+            }
+            assertThat(change).as("the change of %s without a competitor", value.key).isEqualTo(Change.DONE);
         }
     }
 
@@ -158,8 +167,7 @@ final class VersionedValues implements ProductionFeature {
             this.large = large;
         }
 
-        /** Returns false if the transaction has not run. */
-        boolean change(ClusterClient client) throws IOException {
+        Change change(ClusterClient client) throws IOException {
             String versionKey = key + ":version";
             long least = newestSafe;
             long version = client.watch(versionKey) instanceof Frame.Bulk number ? Long.parseLong(number.text()) : 0;
@@ -167,8 +175,8 @@ final class VersionedValues implements ProductionFeature {
             List<String[]> requests = Stream.of(reads, changes(version), List.<String[]>of(words("INCR %s", versionKey)), reads)
                     .flatMap(List::stream).toList();
             List<Frame> replies = client.transactionIfUnchanged(versionKey, requests);
-            if (replies.isEmpty()) {
-                return false;
+            if (replies == null || replies.isEmpty()) {
+                return replies == null ? Change.REFUSED : Change.OVERTAKEN;
             }
             assertThat(replies).as("the replies for version %d of %s", version, key).noneMatch(Frame::isError);
             assertThat(replies.get(replies.size() - reads.size() - 1).text()).as("the next version of %s, which was watched", key)
@@ -180,7 +188,7 @@ final class VersionedValues implements ProductionFeature {
                 assertThat(safeVersions.add(version + 1)).as("version %d of %s is made once", version + 1, key).isTrue();
                 newestSafe = Math.max(newestSafe, version + 1);
             }
-            return true;
+            return Change.DONE;
         }
 
         private List<String[]> changes(long version) {
