@@ -1,11 +1,13 @@
 package io.granary.node;
 
+import io.granary.gossip.ClusterView;
 import io.granary.node.changes.ImplicitDeletes;
 import io.granary.node.config.Configuration;
 import io.granary.node.keymigration.TransferServices;
 import io.granary.node.keymigration.Transfers;
 import io.granary.node.slotmigration.MigrationServices;
 import io.granary.node.slotmigration.SlotMigrations;
+import org.jspecify.annotations.Nullable;
 
 /** What moves data to other nodes: MIGRATE sends keys, and CLUSTER MIGRATESLOTS slots with all their keys. */
 record Moves(Transfers transfers, SlotMigrations migrations) {
@@ -27,7 +29,12 @@ record Moves(Transfers transfers, SlotMigrations migrations) {
         copies.replication().dataset().onReplacing(peers.cluster()::replacingData);
         if (base.clustered()) {
             copies.persistence().snapshots().record(migrations.openImports());
+            storage.keyspace().hidden().exempt(slot -> serves(peers.view(), slot));
         }
         return new Moves(transfers, migrations);
+    }
+
+    private static boolean serves(@Nullable ClusterView view, int slot) {
+        return view != null && view.isMine(slot) && !view.handOvers().frozen().contains(slot);
     }
 }

@@ -13,6 +13,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.stream.IntStream;
 
 /**
  * The digest of all data, or of one value, for DEBUG. Servers with equal data have equal digests, Redis included.
@@ -50,7 +51,7 @@ final class DatasetDigest implements ValueDigest {
     /** The digest of a keyspace. All its locks are held. */
     String of(Keyspace keyspace) {
         for (int database = 0; database < keyspace.databases(); database++) {
-            if (keyspace.size(database) > 0) {
+            if (hasKeys(keyspace, database)) {
                 mix(all, keyspace.numbers().isStandalone(database) ? database : keyspace.numbers().forClients(database));
                 for (int slot = 0; slot < keyspace.slots(); slot++) {
                     SlotStore store = keyspace.storeIfPresent(database, slot);
@@ -61,6 +62,12 @@ final class DatasetDigest implements ValueDigest {
             }
         }
         return HexFormat.of().formatHex(all);
+    }
+
+    /** Hidden keys count, because a replica shows them a moment later than its primary. */
+    private static boolean hasKeys(Keyspace keyspace, int database) {
+        return IntStream.range(0, keyspace.slots()).mapToObj(slot -> keyspace.storeIfPresent(database, slot))
+                .anyMatch(store -> store != null && store.size() > 0);
     }
 
     private void add(SlotStore store) {

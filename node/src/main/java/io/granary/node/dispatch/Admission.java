@@ -161,7 +161,7 @@ final class Admission {
         if (redirect != null) {
             return new Verdict.Refuse(redirect, true);
         }
-        outOfMemory = services.condition().paused() ? null : lackOfMemory(session, unit, nowMs);
+        outOfMemory = waitsForMemory(unit) ? null : lackOfMemory(session, unit, nowMs);
         if (outOfMemory != null && unit.has(CommandFlag.DENYOOM)) {
             services.memory().groups().countRefused(outOfMemory);
             return new Verdict.Refuse(outOfMemory, false);
@@ -198,6 +198,12 @@ final class Admission {
         }
         return session.transaction().open() && !runsInsideMulti(command)
                 ? Verdict.Queue.FOR_EXEC : Verdict.Run.NOW;
+    }
+
+    /** Whether the memory is checked after a wait. Nothing may be evicted during a pause, and no key of a slot that is arriving. */
+    private boolean waitsForMemory(Unit unit) {
+        NodeCondition condition = services.condition();
+        return condition.bars() && (condition.paused() || unit.slot() >= 0 && condition.holds(unit.slot()));
     }
 
     /** Suspends the client until its user may send another request: {@code user-limit}. Returns false if it may do so now. */

@@ -36,6 +36,8 @@ final class ImportedSlots implements OpenImports {
     private final Map<String, SlotSet> ofPrimary = new ConcurrentHashMap<>();
     /** This node's own imports that are open in the replication stream, by the name of the job. */
     private final Map<String, SlotSet> told = new ConcurrentHashMap<>();
+    /** This node's own imports between {@link #begin} and their end, by the name of the job. */
+    private final Map<String, SlotSet> running = new ConcurrentHashMap<>();
     private final AtomicBoolean arrived = new AtomicBoolean();
 
     ImportedSlots(MigrationServices services, HandOverSteps steps) {
@@ -83,30 +85,34 @@ final class ImportedSlots implements OpenImports {
     /** Hides the slots and prepares them for the data. */
     void begin(MigrationJob.Plan plan) {
         keyspace.hidden().add(plan.slots());
+        running.put(plan.name(), plan.slots());
         if (services.changes().await()) {
-            announceNow(plan);
+            announceNow(plan.name());
         }
         services.cluster().deleteKeys(plan.slots().toArray());
     }
 
-    /** Tells the replicas of a running migration again. Does nothing while writes are paused. */
-    void announce(MigrationJob.Plan plan) {
-        if (services.changes().begin()) {
-            announceNow(plan);
+    /** Tells the replicas of the running migrations again. Does nothing while writes are paused. */
+    void announce() {
+        for (String job : running.keySet()) {
+            if (services.changes().begin()) {
+                announceNow(job);
+            }
         }
     }
 
-    /** Tells the replicas of a running migration, and ends the change that the caller has begun. */
-    private void announceNow(MigrationJob.Plan plan) {
-        if (!services.replicas().hideImports()) {
+    /** Tells the replicas of a migration unless it has ended, and ends the change that the caller has begun. */
+    private synchronized void announceNow(String job) {
+        SlotSet slots = running.get(job);
+        if (slots == null || !services.replicas().hideImports()) {
             services.changes().end();
             return;
         }
-        told.put(plan.name(), plan.slots());
-        List<String> ranges = SlotRanges.words(plan.slots());
+        List<String> ranges = SlotRanges.words(slots);
         tell(() -> {
+            told.put(job, slots);
             effects.request(Effects.NO_DATABASE, 6 + ranges.size()).arg("CLUSTER").arg("SYNCSLOTS").arg("IMPORT")
-                    .arg("NAME").arg(plan.name()).arg("SLOTSRANGE");
+                    .arg("NAME").arg(job).arg("SLOTSRANGE");
             ranges.forEach(effects::arg);
         });
     }
@@ -115,7 +121,12 @@ final class ImportedSlots implements OpenImports {
     void keep(MigrationJob.Plan plan) {
         arrived.set(true);
         keyspace.hidden().remove(plan.slots());
+        stopAnnouncing(plan.name());
         announceEnd(plan.name());
+    }
+
+    private synchronized void stopAnnouncing(String job) {
+        running.remove(job);
     }
 
     private void announceEnd(String job) {
@@ -162,6 +173,7 @@ final class ImportedSlots implements OpenImports {
      * from which this node has started.
      */
     void remove(MigrationJob.Plan plan) {
+        stopAnnouncing(plan.name());
         if (!services.condition().replica()) {
             services.cluster().deleteKeys(plan.slots().toArray());
             announceEnd(plan.name());

@@ -342,11 +342,7 @@ public final class SlotMigrations implements AutoCloseable {
         boolean announces = services.clock().nanos() - announcedNanos > ANNOUNCE_NANOS;
         if (announces) {
             announcedNanos = services.clock().nanos();
-            imports.values().forEach(each -> {
-                if (!each.job().state().isFinal()) {
-                    imported.announce(each.job().plan());
-                }
-            });
+            imported.announce();
         }
         lookForGrants();
         boolean leads = steps.view().myself().isPrimary() && steps.view().ok() && !services.condition().replica();

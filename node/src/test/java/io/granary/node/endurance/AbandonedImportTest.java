@@ -97,6 +97,8 @@ class AbandonedImportTest {
             cluster.await("R2 is in sync", replica::isInSync);
             assertThat(keysOfSlot(cluster.p2)).isEqualTo("1");
             assertThat(cluster.p2.ask("DEBUG", "DIGEST")).hasSize(40).isEqualTo(replica.ask("DEBUG", "DIGEST"));
+            assertThat(cluster.p2.ask("INFO", "keyspace").contains("keys=1")).as("P2 shows the key")
+                    .isEqualTo(cluster.p2.view().handOvers().frozen().isEmpty());
             assertThat(Simulation.lines()).noneMatch(line -> line.text().contains("is not forgotten"));
 
             cluster.startAllBut(List.of());
@@ -149,6 +151,44 @@ class AbandonedImportTest {
             cluster.startAllBut(List.of());
             cluster.await("the key is removed", () -> keysOfSlot(replica).equals("0"));
             cluster.await("the source serves the key", () -> cluster.p1.ask("GET", "{b}moved").equals("1"));
+        }
+    }
+
+    /** The target may evict the keys of the slot only when it owns them. */
+    @Simulated
+    void aWriteToAFullTargetWaitsForTheEndOfTheClaim() {
+        try (DurableCluster cluster = new DurableCluster(1000, "--maxmemory-policy", "allkeys-random")) {
+            cluster.awaitCountedReplicas();
+            assertThat(cluster.p1.ask("SETRANGE", "{b}moved", "2999999", "x")).isEqualTo("3000000");
+            cluster.p2.disk().syncMs(10);
+            cluster.moveUntil(cluster.p2, "Claiming slots");
+            cluster.await("P2 claims the slot", () -> cluster.p2.view().isMine(DurableCluster.SLOT));
+            assertThat(cluster.p2.accepts("CONFIG", "SET", "maxmemory", "2mb")).isTrue();
+
+            assertThat(cluster.p2.ask("SET", "{b}new", "1")).isEqualTo("OK");
+        }
+    }
+
+    /** The target is slow to store its new epoch, and an operator cancels the import before its first key. */
+    @Simulated
+    void anImportThatNeverBeganLeavesNothingOpenAtTheReplica() {
+        try (DurableCluster cluster = new DurableCluster(15_000)) {
+            DurableNode replica = cluster.newReplica("R2", cluster.p2);
+            cluster.awaitCountedReplicas();
+            cluster.p2.disk().syncMs(3000);
+            int index = Simulation.lines().size();
+            assertThat(cluster.p3.accepts("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "16383", "16383", "NODE", cluster.p2.id().hex())).isTrue();
+            Pause.ms(2000);
+            assertThat(cluster.p2.ask("CLUSTER", "MIGRATION", "CANCEL", "ALL")).isEqualTo("1");
+            cluster.p2.disk().syncMs(0);
+            DurableCluster.awaitLogged("State: cancelled", index);
+            cluster.awaitCountedReplicas();
+            Pause.ms(4000);
+
+            assertThat(replica.accepts("CLUSTER", "FAILOVER")).isTrue();
+            cluster.await("R2 leads", () -> replica.view().myself().isPrimary());
+            Pause.ms(2 * SlotMigrations.PERIOD_MS);
+            assertThat(Simulation.lines()).noneMatch(line -> line.text().contains("Removing what came"));
         }
     }
 

@@ -46,7 +46,12 @@ record FinalChecks(PlayCluster cluster) {
 
     private static boolean equalsItsPrimary(int port) {
         int primary = primaryOf(port);
-        return primary == port || Content.of(primary).isSameAs(Content.of(port));
+        return primary == port || Content.of(primary).isSameAs(Content.of(port)) && visibleKeys(primary) == visibleKeys(port);
+    }
+
+    /** A digest also covers the keys that a node hides. */
+    private static long visibleKeys(int port) {
+        return Health.numbers(ask(port, "INFO", "keyspace"), ":keys=").sum();
     }
 
     /** The node itself if it follows none. */

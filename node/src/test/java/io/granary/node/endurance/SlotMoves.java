@@ -85,7 +85,7 @@ record SlotMoves(PlayCluster cluster) {
     }
 
     /** Also true if the node cannot tell, because it loads its data. */
-    static boolean isRunningAt(Connection node) {
+    private static boolean isRunningAt(Connection node) {
         Frame jobs = node.ask("CLUSTER", "GETSLOTMIGRATIONS");
         return jobs.isError() || jobs.items().stream().map(Frame::items)
                 .anyMatch(job -> !ENDED.contains(job.get(job.indexOf(Frame.Bulk.of("state")) + 1).text()));

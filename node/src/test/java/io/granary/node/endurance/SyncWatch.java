@@ -47,8 +47,7 @@ record SyncWatch(PlayCluster cluster) {
             }
             try (Connection one = Connection.to(shard.getFirst()); Connection other = Connection.to(replica)) {
                 Optional<String> position = position(one);
-                // a digest leaves out a database that has only hidden keys, and a node shows or hides the slots of its own import before its replicas
-                if (position.isEmpty() || !position.equals(position(other)) || SlotMoves.isRunningAt(one) || SlotMoves.isRunningAt(other)) {
+                if (position.isEmpty() || !position.equals(position(other))) {
                     continue;
                 }
                 List<String> digests = List.of(one.ask("DEBUG", "DIGEST").text(), other.ask("DEBUG", "DIGEST").text());

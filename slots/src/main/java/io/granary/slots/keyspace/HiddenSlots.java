@@ -1,6 +1,7 @@
 package io.granary.slots.keyspace;
 
 import io.granary.slots.SlotSet;
+import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 
 /**
@@ -13,7 +14,14 @@ public final class HiddenSlots {
     /** The hidden slots; null if there are none. */
     private volatile SlotSet slots;
 
+    private volatile IntPredicate served = _ -> false;
+
     HiddenSlots() {}
+
+    /** Sets the test for the slots that this node serves. Their keys are visible at once, although their import ends a moment later. */
+    public void exempt(IntPredicate servedSlots) {
+        served = servedSlots;
+    }
 
     /** Hides more slots. */
     public synchronized void add(SlotSet more) {
@@ -32,7 +40,7 @@ public final class HiddenSlots {
     /** Whether the slot is hidden. Any thread may call this method. */
     public boolean contains(int slot) {
         SlotSet now = slots;
-        return now != null && now.contains(slot);
+        return now != null && now.contains(slot) && !served.test(slot);
     }
 
     /** Whether no slot is hidden. Any thread may call this method. */
@@ -44,7 +52,7 @@ public final class HiddenSlots {
         SlotSet now = slots;
         long sum = 0;
         for (int slot = now == null ? -1 : now.next(0); slot >= 0; slot = now.next(slot + 1)) {
-            sum += ofSlot.applyAsLong(slot);
+            sum += served.test(slot) ? 0 : ofSlot.applyAsLong(slot);
         }
         return sum;
     }
