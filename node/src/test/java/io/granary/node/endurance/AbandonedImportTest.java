@@ -169,7 +169,7 @@ class AbandonedImportTest {
         }
     }
 
-    /** The target is slow to store its new epoch, and an operator cancels the import before its first key. */
+    /** The target tries for seconds to store its new epoch, so the import fails before its first key. */
     @Simulated
     void anImportThatNeverBeganLeavesNothingOpenAtTheReplica() {
         try (DurableCluster cluster = new DurableCluster(15_000)) {
@@ -179,9 +179,10 @@ class AbandonedImportTest {
             int index = Simulation.lines().size();
             assertThat(cluster.p3.accepts("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "16383", "16383", "NODE", cluster.p2.id().hex())).isTrue();
             Pause.ms(2000);
-            assertThat(cluster.p2.ask("CLUSTER", "MIGRATION", "CANCEL", "ALL")).isEqualTo("1");
+            cluster.p2.disk().full(true);
+            DurableCluster.awaitLogged("State: failed", index);
+            cluster.p2.disk().full(false);
             cluster.p2.disk().syncMs(0);
-            DurableCluster.awaitLogged("State: cancelled", index);
             cluster.awaitCountedReplicas();
             Pause.ms(4000);
 
