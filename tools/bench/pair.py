@@ -1,5 +1,6 @@
 """A granary-server and another server of its kind on this machine, for scripts that compare what the two cost."""
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -40,6 +41,12 @@ def version(program):
     """Name and version of a program that takes redis-server's arguments."""
     printed = subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout
     return f"{pathlib.Path(program).name} {re.search(r' v=([0-9.]+)', printed)[1]}"
+
+
+def store(file, results):
+    """Replaces some results in the file for tools/bench/publish, and keeps the others."""
+    earlier = json.loads(file.read_text()) if file.exists() else {}
+    file.write_text(json.dumps(earlier | results, indent=1) + "\n")
 
 
 def accepts(port):

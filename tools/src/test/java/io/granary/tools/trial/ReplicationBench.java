@@ -15,7 +15,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -23,7 +22,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Measures the costs of replicas: a full sync of many small keys under load, and the throughput of a primary with and without a
+ * Measures the costs of replicas: the memory of a full sync under load, the lag, and the throughput of a primary with and without a
  * replica. It compares Granary with another server.
  */
 @Command(name = "replication", description = "Measures full syncs and the cost of a replica, and prints a table.",
@@ -34,10 +33,7 @@ public final class ReplicationBench implements Runnable {
     private static final int CLIENTS = 50;
     private static final int PIPELINE = 16;
     private static final int WARM_SECONDS = 5;
-    private static final int CALM_SECONDS = 5;
     private static final int SYNC_SECONDS = 300;
-    /** The number of full syncs for each process. During the first one, a JVM compiles much code. */
-    private static final int SYNCS = 3;
     private static final int BENCHMARK_SECONDS = 300;
     private static final int LAG_WRITES = 5000;
     private static final long SAMPLE_NANOS = 100_000_000;
@@ -63,8 +59,8 @@ public final class ReplicationBench implements Runnable {
             description = "the number of operations in a round of throughput (default: ${DEFAULT-VALUE})")
     private int operations;
 
-    @Option(names = "--measures", split = ",", defaultValue = "sync,lag,throughput",
-            description = "the measures to take (default: ${DEFAULT-VALUE}): the duration and cost of a full sync; how late a read on"
+    @Option(names = "--measures", split = ",", defaultValue = "memory,lag,throughput",
+            description = "the measures to take (default: ${DEFAULT-VALUE}): the memory of a full sync; how late a read on"
                     + " a replica finds a write; the throughput of SET with and without a replica")
     private List<String> measures;
 
@@ -93,21 +89,6 @@ public final class ReplicationBench implements Runnable {
         return contender == Contender.PEER ? contestants.peer() : contestants.granary();
     }
 
-    /** The 99th percentile of the primary's calls before and during a full sync. */
-    private record Delay(double calmMs, double meanwhileMs) {
-
-        private static Delay of(PacedLoad load, long[] moments, boolean usual) {
-            return new Delay(load.p99Ms(moments[0], moments[1], usual), load.p99Ms(moments[1], moments[2], usual));
-        }
-
-        private double slowdown() {
-            return meanwhileMs / calmMs;
-        }
-    }
-
-    /** The delays of the primary's calls during a full sync. */
-    private record Sync(double seconds, Delay all, Delay usual) {}
-
     /** Operations per second, and the primary's processor time for each. */
     private record Throughput(double rate, double cpuNanos) {}
 
@@ -118,8 +99,8 @@ public final class ReplicationBench implements Runnable {
             try {
                 out.println("| measure | " + contestants.peer().name() + " | granary | ratio | goal |");
                 out.println("|---|---:|---:|---:|---:|");
-                if (measures.contains("sync")) {
-                    syncs();
+                if (measures.contains("memory")) {
+                    memories();
                 }
                 if (measures.contains("lag")) {
                     lags();
@@ -161,99 +142,22 @@ public final class ReplicationBench implements Runnable {
 
     // ---- full sync
 
-    private void syncs() throws IOException {
-        Map<Contender, List<List<Sync>>> beside = new EnumMap<>(Contender.class);
-        Map<Contender, List<List<Sync>>> alone = new EnumMap<>(Contender.class);
+    private void memories() throws IOException {
         Map<Contender, List<Double>> memory = new EnumMap<>(Contender.class);
         for (int i = 0; i < rounds; i++) {
             for (Contender contender : Contender.values()) {
-                add(beside, contender, syncs(contender, ReplicationBench::followAnew));
-                add(alone, contender, syncs(contender, (_, primary) -> download(primary)));
                 add(memory, contender, extraMemory(contender));
             }
         }
-        rows("a replica loads it", beside);
-        rows("redis-cli --rdb takes it", alone);
-        row("extra memory of the primary meanwhile, %", memory, Double::doubleValue, "%.1f", false, "< 10");
+        row("extra memory of the primary during a full sync, %", memory, Double::doubleValue, "%.1f", "< 10");
     }
 
     private static <T> void add(Map<Contender, List<T>> all, Contender contender, T round) {
         all.computeIfAbsent(contender, _ -> new ArrayList<>()).add(round);
     }
 
-    /** Adds the rows for the first full sync of a process, in which a JVM compiles much code, and for the last one. */
-    private void rows(String taker, Map<Contender, List<List<Sync>>> all) {
-        rows("first full sync of " + keys + " keys, " + taker, all, List::getFirst);
-        rows("its third, " + taker, all, List::getLast);
-    }
-
-    private void rows(String sync, Map<Contender, List<List<Sync>>> all, Function<List<Sync>, Sync> which) {
-        row(sync + ", s", all, each -> which.apply(each).seconds(), "%.2f", true, ">= 0.8 of the speed");
-        delays("p99 of the primary", all, each -> which.apply(each).all());
-        delays("p99 in most tenths of a second", all, each -> which.apply(each).usual());
-    }
-
-    private void delays(String percentile, Map<Contender, List<List<Sync>>> all, Function<List<Sync>, Delay> which) {
-        row(percentile + " before it, ms", all, each -> which.apply(each).calmMs(), "%.2f", false, "");
-        row(percentile + " meanwhile, ms", all, each -> which.apply(each).meanwhileMs(), "%.2f", false, "");
-        row("the one by the other", all, each -> which.apply(each).slowdown(), "%.2f", false, "< 2");
-    }
-
-    /** Copies all data of a primary once, as a replica does. Returns when the copy is complete. */
-    private interface Taking {
-        void take(TrialNode replica, TrialNode primary) throws IOException;
-    }
-
-    private List<Sync> syncs(Contender contender, Taking taking) throws IOException {
-        return underLoad(contender, (replica, load) -> {
-            List<long[]> moments = new ArrayList<>();
-            for (int i = 0; i < SYNCS; i++) {
-                replica.kill();
-                begin(replica);
-                long calm = System.nanoTime();
-                LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(CALM_SECONDS));
-                long begun = System.nanoTime();
-                taking.take(replica, load.node());
-                moments.add(new long[] {calm, begun, System.nanoTime()});
-            }
-            load.end();
-            return moments.stream().map(at -> new Sync(
-                    (at[2] - at[1]) / 1e9, Delay.of(load, at, false), Delay.of(load, at, true))).toList();
-        });
-    }
-
-    private static void followAnew(TrialNode replica, TrialNode primary) throws IOException {
-        follow(replica, primary, () -> { });
-    }
-
-    /** Downloads the snapshot. This simulates a replica on another machine, because loading the data takes no processor time here. */
-    private static void download(TrialNode primary) throws IOException {
-        List<String> words = new ArrayList<>(BEHIND);
-        words.addAll(List.of("redis-cli", "-p", Integer.toString(primary.address().port()), "--rdb", "-"));
-        Processes.run(SYNC_SECONDS, words.toArray(String[]::new));
-    }
-
-    /**
-     * Measures the additional memory of a full sync in a separate run. The kernel needs milliseconds to report the memory of a
-     * process, and nothing else can run meanwhile.
-     */
+    /** The additional memory of a primary under load during a full sync, in percent. */
     private double extraMemory(Contender contender) throws IOException {
-        return underLoad(contender, (replica, load) -> {
-            long primary = load.node().pid();
-            long before = Processes.memory(primary);
-            long[] most = {before};
-            follow(replica, load.node(), () -> most[0] = Math.max(most[0], Processes.memory(primary)));
-            load.end();
-            return 100.0 * (most[0] - before) / before;
-        });
-    }
-
-    /** A measurement with a primary that is full of keys and under load, and with a replica. */
-    private interface Measurement<T> {
-        T take(TrialNode replica, PacedLoad load) throws IOException;
-    }
-
-    private <T> T underLoad(Contender contender, Measurement<T> measurement) throws IOException {
         List<TrialNode> nodes = new ArrayList<>();
         try {
             nodes.add(node(contender, 0, ORDINARY));
@@ -262,7 +166,11 @@ public final class ReplicationBench implements Runnable {
             PacedLoad.fill(primary, keys, VALUE_BYTES);
             try (PacedLoad load = new PacedLoad(primary, keys, VALUE_BYTES)) {
                 LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(WARM_SECONDS));
-                return measurement.take(nodes.getLast(), load);
+                long before = Processes.memory(primary.pid());
+                long[] most = {before};
+                follow(nodes.getLast(), primary, () -> most[0] = Math.max(most[0], Processes.memory(primary.pid())));
+                load.end();
+                return 100.0 * (most[0] - before) / before;
             }
         } finally {
             nodes.forEach(TrialNode::kill);
@@ -313,9 +221,9 @@ public final class ReplicationBench implements Runnable {
                 }
             }
         }
-        row("a read on the replica right after a write is stale, %", lags, ReplicationLag::stale, "%.1f", false, "");
-        row("from the acknowledgement until a read finds the write, ms", lags, ReplicationLag::medianMs, "%.3f", false, "");
-        row("its 99th percentile, ms", lags, ReplicationLag::p99Ms, "%.3f", false, "");
+        row("a read on the replica right after a write is stale, %", lags, ReplicationLag::stale, "%.1f", "");
+        row("from the acknowledgement until a read finds the write, ms", lags, ReplicationLag::medianMs, "%.3f", "");
+        row("its 99th percentile, ms", lags, ReplicationLag::p99Ms, "%.3f", "");
     }
 
     /** Makes a cluster of two nodes, and returns when the replica is in sync. */
@@ -368,12 +276,11 @@ public final class ReplicationBench implements Runnable {
         } finally {
             primaries.values().forEach(TrialNode::kill);
         }
-        row("SET, pipeline 16, alone, operations/s", alone, Throughput::rate, "%.0f", false, "");
-        row("the same with a replica", followed, Throughput::rate, "%.0f", false, "");
-        row("cost of the replica, %", costs(alone, followed, Throughput::rate), each -> 100 - 100 * each, "%.1f", false,
-                "< 15");
-        row("SET, alone, CPU ns/operation", alone, Throughput::cpuNanos, "%.0f", false, "");
-        row("the same with a replica", followed, Throughput::cpuNanos, "%.0f", false, "");
+        row("SET, pipeline 16, alone, operations/s", alone, Throughput::rate, "%.0f", "");
+        row("the same with a replica", followed, Throughput::rate, "%.0f", "");
+        row("cost of the replica, %", costs(alone, followed, Throughput::rate), each -> 100 - 100 * each, "%.1f", "< 15");
+        row("SET, alone, CPU ns/operation", alone, Throughput::cpuNanos, "%.0f", "");
+        row("the same with a replica", followed, Throughput::cpuNanos, "%.0f", "");
     }
 
     /** The ratio of the two values, for each round. */
@@ -405,12 +312,10 @@ public final class ReplicationBench implements Runnable {
 
     // ---- the table
 
-    private <T> void row(String measure, Map<Contender, List<T>> all, ToDoubleFunction<T> figure, String format,
-            boolean speed, String goal) {
+    private <T> void row(String measure, Map<Contender, List<T>> all, ToDoubleFunction<T> figure, String format, String goal) {
         double peer = median(all.get(Contender.PEER), figure);
         double ours = median(all.get(Contender.GRANARY), figure);
-        out.printf(Locale.ROOT, "| %s | " + format + " | " + format + " | %.2f | %s |%n", measure, peer, ours,
-                speed ? peer / ours : ours / peer, goal);
+        out.printf(Locale.ROOT, "| %s | " + format + " | " + format + " | %.2f | %s |%n", measure, peer, ours, ours / peer, goal);
     }
 
     private static <T> double median(List<T> rounds, ToDoubleFunction<T> figure) {
