@@ -86,8 +86,8 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     public ReplicationStatus status() {
         Loading.FileFacts file = toLoad;
         if (file.offset() > 0) {
-            return new ReplicationStatus(
-                    file.offset(), epochOf(file.id(), file.offset()), replication.linkDownMs(), true, replication.linked(), null);
+            // a link would say that these data are those of the present primary, but they may be those of another shard
+            return new ReplicationStatus(file.offset(), epochOf(file.id(), file.offset()), replication.linkDownMs(), true, false, null);
         }
         // a full sync may replace both in between, and the new ID must not get the old offset
         String id = replication.history().ids().id();

@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import java.util.List;
 
-/** A snapshot keeps the data that it reads in memory. After a full sync, a cache would have to evict its new keys to make room for them. */
+/** The data that a full sync replaces. A snapshot must not keep them in memory, because a cache would evict its new keys to make room. */
 class ReplacedDataTest {
 
     private static final int KEYS = 60;
@@ -20,6 +21,28 @@ class ReplacedDataTest {
     @Simulated
     void aFullSyncEndsASave() {
         syncDuring("BGSAVE", "Background saving terminated with success");
+    }
+
+    /** The files of the replica have a higher offset than those of its new primary, but of another shard. */
+    @Simulated
+    void aReplicaThatRestartsBeforeItsFirstSyncIsNotElectedWithTheDataOfItsFormerShard() {
+        try (DurableCluster cluster = new DurableCluster(1000)) {
+            DurableNode replica = cluster.newReplica("R1", cluster.p1);
+            cluster.awaitCountedReplicas();
+            assertThat(cluster.p1.ask("SET", "{b}", "x".repeat(10_000))).isEqualTo("OK");
+            assertThat(cluster.p2.ask("SET", "{c}", "kept")).isEqualTo("OK");
+            assertThat(cluster.p2.accepts("CONFIG", "SET", "rdb-key-save-delay", "500000")).isTrue();
+            int index = Simulation.lines().size();
+            assertThat(cluster.follows(replica, cluster.p2)).isTrue();
+            DurableCluster.awaitLogged("Full resync from master", index);
+            Pause.ms(100);
+
+            DurableCluster.fail(List.of(cluster.p2, replica), true);
+            cluster.startAllBut(List.of());
+
+            cluster.await("the cluster is whole", cluster::isWhole);
+            assertThat(cluster.p2.ask("GET", "{c}")).isEqualTo("kept");
+        }
     }
 
     private static void syncDuring(String snapshot, String success) {
