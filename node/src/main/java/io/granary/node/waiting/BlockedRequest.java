@@ -205,13 +205,27 @@ final class BlockedRequest implements KeyWaiter, BlockedCommand {
 
     /** Redirects the client if this node no longer serves its keys. On the client's event loop. */
     void redirect(ClusterView view) {
-        Route route = Router.routeWaiting(view, slot, session.readOnly() && !command.is(CommandFlag.WRITE));
+        Route route = route(view);
         if (!(route instanceof Route.Here) && session.standalone()) {
             session.leave();
         } else if (!(route instanceof Route.Here)) {
             String error = route.error(services.endpoints().of(session.profile().host()), false);
             client.answer(reply -> reply.error(error));
         }
+    }
+
+    /** A node deletes the keys of a slot that it has lost. That may wake the client before its event loop has redirected it. */
+    boolean redirectIfMoved() {
+        ClusterView view = services.view();
+        if (view == null || view.isMine(slot) || !(route(view) instanceof Route.Moved)) {
+            return false;
+        }
+        session.channel().eventLoop().execute(() -> redirect(view));
+        return true;
+    }
+
+    private Route route(ClusterView view) {
+        return Router.routeWaiting(view, slot, session.readOnly() && !command.is(CommandFlag.WRITE));
     }
 
     /** Passes the copied request to the visitor. */
