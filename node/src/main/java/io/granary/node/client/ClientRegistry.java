@@ -331,11 +331,9 @@ public final class ClientRegistry {
         limits.eviction().evict(sessions.values(), log);
     }
 
-    /** Closes a client that has run requests or received bytes, if the process has no memory for the rest. On its event loop. */
-    void checkBuffers(ClientSession session) {
-        if (limits.eviction().evictsInBurst(session, log)) {
-            session.close();
-        }
+    /** Whether the process has no memory for what is left after a client has run requests or received bytes. On its event loop. */
+    boolean evictsInBurst(ClientSession session) {
+        return limits.eviction().evictsInBurst(session, log);
     }
 
     /** Closes clients that have exceeded their soft output buffer limit for too long. */

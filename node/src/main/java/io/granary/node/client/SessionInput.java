@@ -129,8 +129,9 @@ final class SessionInput {
      * sends more, so the session goes on reading: to stop and to begin again takes two system calls for each request.
      */
     void checkBacklog() {
-        session.registry().checkBuffers(session);
-        releaseIfClosing();
+        if (session.registry().evictsInBurst(session)) {
+            evict();
+        }
         Channel channel = session.channel();
         boolean taken = !session.suspension().suspended()
                 || session.suspension().awaitsReply() && waiting.size() < READ_AHEAD_BYTES;
@@ -138,6 +139,16 @@ final class SessionInput {
         if (channel.config().isAutoRead() != read && !session.closing()) {
             channel.config().setAutoRead(read);
         }
+    }
+
+    /** A client that is still sending a request gets the reason. */
+    private void evict() {
+        if (!waiting.isEmpty() && session.mayRun()) {
+            session.refuseUnfinished(ClientRegistry.NO_MEMORY.text());
+        } else {
+            session.close();
+        }
+        releaseIfClosing();
     }
 
     /** By how many bytes the buffers of the client have grown since the last call. */

@@ -62,9 +62,19 @@ class ScarceMemoryTest {
     }
 
     @Test
-    void manySmallBuffersCountTogetherAndTheLargestGoFirst() {
+    void aBurstOfSmallBuffersDoesNotWaitForTheRegularCheck() {
         List<Peer> clients = Stream.generate(loop::connect).limit(20).toList();
         clients.forEach(client -> client.send(request("MULTI") + request("SET", "key", "x".repeat(50 * KB))));
+        assertThat(clients).filteredOn(client -> client.channel().isOpen()).as("a quarter of the reserve stays").hasSize(5);
+    }
+
+    @Test
+    void manySmallBuffersCountTogetherAndTheLargestGoFirst() {
+        List<Peer> clients = Stream.generate(loop::connect).limit(20).toList();
+        for (Peer client : clients) {
+            loop.registry.evictClients();
+            client.send(request("MULTI") + request("SET", "key", "x".repeat(50 * KB)));
+        }
         Peer modest = loop.connect();
         modest.send(request("MULTI") + request("SET", "key", "x"));
         loop.registry.evictClients();
