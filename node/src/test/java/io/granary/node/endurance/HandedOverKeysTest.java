@@ -149,6 +149,8 @@ class HandedOverKeysTest {
     private void bringKeyBackBeforeReplicaHearsOfMove(boolean fullSync) {
         EmbeddedNode replica = startWithReplica();
         cluster.nodes().forEach(node -> machines.cutOneWay(node.port(), replica.port()));
+        // the source would answer a ping during the move with the new owner, and the replica sends no ping while it waits for an answer
+        await().until(() -> replica.view().node(source.id()).pingSentMs() != 0);
         move(source, target);
         ask(source, "CLIENT", "KILL", "TYPE", "replica");
         bringKeyBack();
