@@ -66,8 +66,8 @@ final class DatasetDigest implements ValueDigest {
 
     /** Hidden keys count, because a replica shows them a moment later than its primary. */
     private static boolean hasKeys(Keyspace keyspace, int database) {
-        return IntStream.range(0, keyspace.slots()).mapToObj(slot -> keyspace.storeIfPresent(database, slot))
-                .anyMatch(store -> store != null && store.size() > 0);
+        return keyspace.size(database) > 0 || !keyspace.hidden().isEmpty() && IntStream.range(0, keyspace.slots())
+                .mapToObj(slot -> keyspace.storeIfPresent(database, slot)).anyMatch(store -> store != null && store.size() > 0);
     }
 
     private void add(SlotStore store) {
