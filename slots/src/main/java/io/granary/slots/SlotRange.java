@@ -9,6 +9,17 @@ public record SlotRange(int first, int last) {
         }
     }
 
+    /**
+     * Reads what {@link #toString} writes.
+     *
+     * @throws IllegalArgumentException if the text is no range of slots
+     */
+    public static SlotRange parse(String text) {
+        int dash = text.indexOf('-');
+        int last = Integer.parseInt(text.substring(dash + 1));
+        return new SlotRange(dash < 0 ? last : Integer.parseInt(text.substring(0, dash)), last);
+    }
+
     public int size() {
         return last - first + 1;
     }

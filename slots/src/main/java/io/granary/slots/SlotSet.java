@@ -91,6 +91,15 @@ public final class SlotSet {
         return of(IntStream.rangeClosed(first, last));
     }
 
+    /**
+     * Reads what {@link #toString} writes for a set with slots.
+     *
+     * @throws IllegalArgumentException if the text is invalid
+     */
+    public static SlotSet parse(String text) {
+        return of(Arrays.stream(text.split(" ")).map(SlotRange::parse).toList());
+    }
+
     /** Reads what {@link #write} has written, at an absolute offset. */
     public static SlotSet read(ByteBuffer in, int offset) {
         long[] all = new long[WORDS];

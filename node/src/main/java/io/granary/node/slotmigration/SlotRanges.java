@@ -26,17 +26,11 @@ final class SlotRanges {
 
     /** Reads a text such as {@code 0-5460 7000}. Returns null if it is invalid. */
     static @Nullable SlotSet parse(String text) {
-        List<SlotRange> ranges = new ArrayList<>();
         try {
-            for (String range : text.split(" ", -1)) {
-                int dash = range.indexOf('-');
-                int last = Integer.parseInt(range.substring(dash + 1));
-                ranges.add(new SlotRange(dash < 0 ? last : Integer.parseInt(range.substring(0, dash)), last));
-            }
+            return SlotSet.parse(text);
         } catch (IllegalArgumentException _) {
             return null;
         }
-        return SlotSet.of(ranges);
     }
 
     /** The slot in this argument if it belongs to the set, else -1. */

@@ -38,7 +38,7 @@ public record NodeEntry(
             if (fields[i].startsWith("[")) {
                 open.add(OpenSlot.parse(fields[i]));
             } else {
-                slots.add(range(fields[i]));
+                slots.add(SlotRange.parse(fields[i]));
             }
         }
         Set<String> flags = Set.of(fields[2].split(","));
@@ -54,12 +54,6 @@ public record NodeEntry(
     /** The announced host name, or an empty text. Fields such as {@code name=value} may follow the host name, or stand in its place. */
     private static String hostname(String[] places) {
         return places.length > 1 && places[1].indexOf('=') < 0 ? places[1] : "";
-    }
-
-    static SlotRange range(String text) {
-        int dash = text.indexOf('-');
-        int first = Integer.parseInt(dash < 0 ? text : text.substring(0, dash));
-        return new SlotRange(first, dash < 0 ? first : Integer.parseInt(text.substring(dash + 1)));
     }
 
     public boolean myself() {

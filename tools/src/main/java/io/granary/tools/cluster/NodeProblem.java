@@ -45,7 +45,7 @@ public record NodeProblem(
     }
 
     private static SlotSet slots(String ranges) {
-        return ranges.isEmpty() ? SlotSet.EMPTY : SlotSet.of(Arrays.stream(ranges.split(" ")).map(NodeEntry::range).toList());
+        return ranges.isEmpty() ? SlotSet.EMPTY : SlotSet.parse(ranges);
     }
 
     /** What the node would report if it could. */

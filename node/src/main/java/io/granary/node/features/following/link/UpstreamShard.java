@@ -1,11 +1,9 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.link.UpstreamServers.Server;
-import io.granary.slots.SlotRange;
 import io.granary.slots.SlotSet;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * A primary of the upstream with its slots. A server without cluster mode is the only one.
@@ -33,12 +31,7 @@ record UpstreamShard(String id, SlotSet slots, List<Server> servers) {
     /** Reads what {@link #text} has written. */
     static List<UpstreamShard> parse(String text) {
         return text.lines().map(line -> line.split(";", -1))
-                .map(parts -> new UpstreamShard(parts[0], SlotSet.of(ranges(parts[1])), Server.parse(parts[2]))).toList();
-    }
-
-    private static List<SlotRange> ranges(String text) {
-        return Stream.of(text.split(" ")).map(range -> range.split("-"))
-                .map(ends -> new SlotRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1]))).toList();
+                .map(parts -> new UpstreamShard(parts[0], SlotSet.parse(parts[1]), Server.parse(parts[2]))).toList();
     }
 
     /** Whether the upstream is a cluster. */
