@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What clients can do with the databases of a cluster, as in Valkey 9: {@code cluster-databases}. */
 class ClusterDatabasesTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static EmbeddedCluster cluster;
 
@@ -130,7 +130,7 @@ class ClusterDatabasesTest {
     void aBlockedClientWaitsForTheKeyOfItsDatabase() {
         try (Connection waiting = client(3); Connection other = client(0)) {
             waiting.request("BLPOP", "list", "30");
-            await().atMost(PATIENCE).until(() -> other.cli("INFO", "clients").contains("blocked_clients:1"));
+            await().atMost(TIMEOUT).until(() -> other.cli("INFO", "clients").contains("blocked_clients:1"));
             other.cli("RPUSH", "list", "of 0");
             other.cli("SELECT", "3");
             other.cli("RPUSH", "list", "of 3");

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The keys of all databases of a cluster are in its files, on its replicas, and move with their slot. */
 class ClusterDatabasesTravelTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String[] FOUR = {"--cluster-databases", "4"};
 
     /** Writes a string and a large list into each database. All keys lie in slot 0, beside one of the standalone server. */
@@ -68,11 +68,11 @@ class ClusterDatabasesTravelTest {
             try (Connection standalone = Connection.raw(StandalonePorts.open(node)); Connection operator = Connection.raw(node.port())) {
                 assertThat(standalone.cli("SET", "own", "standalone")).isEqualTo("OK");
                 operator.cli("BGREWRITEAOF");
-                await().atMost(PATIENCE).until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+                await().atMost(TIMEOUT).until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
                 operator.cli("SELECT", "3");
                 operator.cli("SET", "late", "1");
                 operator.cli("DEL", "late");
-                await().atMost(PATIENCE).until(() -> appendOnly.equals("yes") || operator.cli("SAVE").equals("OK"));
+                await().atMost(TIMEOUT).until(() -> appendOnly.equals("yes") || operator.cli("SAVE").equals("OK"));
             }
             node.stop();
             refuseFewerDatabases(cluster, appendOnly);
@@ -123,12 +123,12 @@ class ClusterDatabasesTravelTest {
             smaller.start();
             try (Connection same = Connection.raw(node.port())) {
                 same.cli("READONLY");
-                await().atMost(PATIENCE).until(() -> same.cli("GET", "k").equals("\"stays\""));
+                await().atMost(TIMEOUT).until(() -> same.cli("GET", "k").equals("\"stays\""));
                 if (index == 1) {
                     client.cli("SELECT", "1");
                     client.cli("SET", "k", "arrives");
                     same.cli("SELECT", "1");
-                    await().atMost(PATIENCE).until(() -> same.cli("GET", "k").equals("\"arrives\""));
+                    await().atMost(TIMEOUT).until(() -> same.cli("GET", "k").equals("\"arrives\""));
                 }
             } finally {
                 smaller.stop();
@@ -138,8 +138,8 @@ class ClusterDatabasesTravelTest {
 
     private static void rewrite(int port) {
         try (Connection operator = Connection.raw(port)) {
-            await().atMost(PATIENCE).until(() -> operator.cli("BGREWRITEAOF").contains("started"));
-            await().atMost(PATIENCE).until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+            await().atMost(TIMEOUT).until(() -> operator.cli("BGREWRITEAOF").contains("started"));
+            await().atMost(TIMEOUT).until(() -> operator.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
         }
     }
 
@@ -156,7 +156,7 @@ class ClusterDatabasesTravelTest {
                 client.cli("SET", "{06S}late", "1");
                 assertThat(operator.cli("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("(integer) 1");
                 client.cli("DEL", "{06S}late");
-                await().atMost(PATIENCE).until(() -> client.cli("WAIT", "1", "1000").equals("(integer) 1"));
+                await().atMost(TIMEOUT).until(() -> client.cli("WAIT", "1", "1000").equals("(integer) 1"));
             }
             cluster.node(0).stop();
             await().until(() -> replica.view().myself().isPrimary());
@@ -175,14 +175,14 @@ class ClusterDatabasesTravelTest {
             AtomicInteger written = new AtomicInteger();
             Thread writer = Thread.ofVirtual().start(() -> write(source.port(), target.port(), writing, written));
             try (Connection operator = Connection.raw(source.port())) {
-                await().atMost(PATIENCE).until(() -> written.get() > 100);
+                await().atMost(TIMEOUT).until(() -> written.get() > 100);
                 assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", target.id().hex())).isEqualTo("OK");
-                await().atMost(PATIENCE).until(() -> source.view().owner(0).id().equals(target.id()));
+                await().atMost(TIMEOUT).until(() -> source.view().owner(0).id().equals(target.id()));
                 int before = written.get();
-                await().atMost(PATIENCE).until(() -> written.get() > before + 100);
+                await().atMost(TIMEOUT).until(() -> written.get() > before + 100);
                 writing.set(false);
                 writer.join();
-                await().atMost(PATIENCE).until(() -> !operator.cli("INFO", "keyspace").contains("db"));
+                await().atMost(TIMEOUT).until(() -> !operator.cli("INFO", "keyspace").contains("db"));
             }
             try (Connection client = Connection.raw(target.port())) {
                 client.cli("SELECT", "2");
@@ -219,11 +219,11 @@ class ClusterDatabasesTravelTest {
             primary.cli("SELECT", "2");
             primary.cli("SET", "k", "v");
             assertThat(replica.cli("CLUSTER", "MEET", "127.0.0.1", Integer.toString(cluster.node(0).port()))).isEqualTo("OK");
-            await().atMost(PATIENCE).until(() -> replica.cli("CLUSTER", "REPLICATE", cluster.node(0).id().hex()).equals("OK"));
-            await().atMost(PATIENCE).until(() -> replica.cli("INFO", "replication").contains("master_link_status:down"));
+            await().atMost(TIMEOUT).until(() -> replica.cli("CLUSTER", "REPLICATE", cluster.node(0).id().hex()).equals("OK"));
+            await().atMost(TIMEOUT).until(() -> replica.cli("INFO", "replication").contains("master_link_status:down"));
             assertThat(primary.cli("WAIT", "1", "500")).isEqualTo("(integer) 0");
             assertThat(primary.cli("DEL", "k")).isEqualTo("(integer) 1");
-            await().atMost(PATIENCE).until(() -> replica.cli("INFO", "replication").contains("master_link_status:up"));
+            await().atMost(TIMEOUT).until(() -> replica.cli("INFO", "replication").contains("master_link_status:up"));
             assertThat(primary.cli("SET", "k", "v")).contains("does not have database 2").contains("cluster-databases");
             primary.cli("SELECT", "1");
             assertThat(primary.cli("SET", "k", "v")).isEqualTo("OK");
@@ -241,9 +241,9 @@ class ClusterDatabasesTravelTest {
             fill(cluster.node(0).port());
             target.cli("CLUSTER", "MEET", "127.0.0.1", Integer.toString(cluster.node(0).port()));
             String id = other.node(0).id().hex();
-            await().atMost(PATIENCE).until(
+            await().atMost(TIMEOUT).until(
                     () -> source.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", id).equals("OK"));
-            await().atMost(PATIENCE).until(() -> source.cli("CLUSTER", "GETSLOTMIGRATIONS").contains("failed"));
+            await().atMost(TIMEOUT).until(() -> source.cli("CLUSTER", "GETSLOTMIGRATIONS").contains("failed"));
             requireAll(cluster.node(0).port());
         }
     }

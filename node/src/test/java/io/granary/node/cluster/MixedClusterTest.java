@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class MixedClusterTest {
 
     private static final long NODE_TIMEOUT_MS = 2000;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     Path directory;
@@ -51,7 +51,7 @@ final class MixedClusterTest {
                 .flatMap(words -> words)
                 .toArray(String[]::new));
         assertThat(created).contains("[OK] All nodes agree about slots configuration.", "[OK] All 16384 slots covered.");
-        await().atMost(PATIENCE).until(() -> ours.nodes().stream().allMatch(node -> node.view().ok()));
+        await().atMost(TIMEOUT).until(() -> ours.nodes().stream().allMatch(node -> node.view().ok()));
         peers.forEach(MixedClusterTest::awaitOk);
     }
 
@@ -79,7 +79,7 @@ final class MixedClusterTest {
                         "--cluster", "reshard", peers.getFirst().address(), "--cluster-yes", "--cluster-slots", "5",
                         "--cluster-from", ours.node(0).id().hex(), "--cluster-to", ours.node(2).id().hex()))
                 .contains("Moving slot 4 from");
-        await().atMost(PATIENCE).until(() -> RedisCli.run("--cluster", "check", peers.getLast().address())
+        await().atMost(TIMEOUT).until(() -> RedisCli.run("--cluster", "check", peers.getLast().address())
                 .contains("[OK] All nodes agree about slots configuration."));
         assertThat(ours.node(2).view().isMine(4)).isTrue();
     }
@@ -106,9 +106,9 @@ final class MixedClusterTest {
         NodeId victim = new NodeId(peers.getLast().ask("CLUSTER", "MYID").text());
         peers.getLast().kill();
         for (EmbeddedNode node : ours.nodes()) {
-            await().atMost(PATIENCE).until(() -> node.view().node(victim).is(NodeFlag.FAIL));
+            await().atMost(TIMEOUT).until(() -> node.view().node(victim).is(NodeFlag.FAIL));
         }
-        peers.subList(0, 2).forEach(peer -> await().atMost(PATIENCE).until(() -> hasFailed(peer, victim)));
+        peers.subList(0, 2).forEach(peer -> await().atMost(TIMEOUT).until(() -> hasFailed(peer, victim)));
     }
 
     @Test
@@ -116,15 +116,15 @@ final class MixedClusterTest {
         NodeId victim = ours.node(1).id();
         ours.node(1).stop();
         for (EmbeddedNode node : List.of(ours.node(0), ours.node(2))) {
-            await().atMost(PATIENCE).until(() -> node.view().node(victim).is(NodeFlag.FAIL));
+            await().atMost(TIMEOUT).until(() -> node.view().node(victim).is(NodeFlag.FAIL));
         }
-        peers.forEach(peer -> await().atMost(PATIENCE).until(() -> hasFailed(peer, victim)));
+        peers.forEach(peer -> await().atMost(TIMEOUT).until(() -> hasFailed(peer, victim)));
         ours.node(1).start();
         peers.forEach(MixedClusterTest::awaitOk);
     }
 
     private static void awaitOk(RedisServer peer) {
-        await().atMost(PATIENCE).until(() -> peer.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));
+        await().atMost(TIMEOUT).until(() -> peer.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));
     }
 
     private static boolean hasFailed(RedisServer peer, NodeId victim) {

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Connections to the owner of a standalone server that fail at once. */
 class PreparedConnectionsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final AtomicBoolean refuses = new AtomicBoolean();
 
@@ -47,14 +47,14 @@ class PreparedConnectionsTest {
                 Connection toOwner = Connection.raw(owner.port()); Connection toEntrance = Connection.raw(entrance.port())) {
             assertThat(toOwner.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383")).isEqualTo("OK");
             assertThat(toOwner.cli("CLUSTER", "MEET", "127.0.0.1", Integer.toString(entrance.port()))).isEqualTo("OK");
-            await().atMost(PATIENCE).until(() -> toEntrance.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
+            await().atMost(TIMEOUT).until(() -> toEntrance.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
 
             refuses.set(true);
             assertThat(toEntrance.cli("CONFIG", "SET", "cluster-node-timeout", "1000")).isEqualTo("OK");
             int port = NodePorts.next();
             assertThat(toEntrance.cli("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
             try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
-                client.setSoTimeout((int) PATIENCE.toMillis());
+                client.setSoTimeout((int) TIMEOUT.toMillis());
                 assertThat(client.getInputStream().read()).as("the end of the connection").isEqualTo(-1);
             }
             refuses.set(false);
@@ -113,10 +113,10 @@ class PreparedConnectionsTest {
                 Connection toOwner = Connection.raw(owner.port()); Connection toEntrance = Connection.raw(entrance.port())) {
             assertThat(toOwner.cli("CLUSTER", "ADDSLOTSRANGE", "0", "16383")).isEqualTo("OK");
             assertThat(toOwner.cli("CLUSTER", "MEET", "127.0.0.1", Integer.toString(entrance.port()))).isEqualTo("OK");
-            await().atMost(PATIENCE).until(() -> toEntrance.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
+            await().atMost(TIMEOUT).until(() -> toEntrance.cli("CLUSTER", "INFO").contains("cluster_state:ok"));
             int port = NodePorts.next();
             assertThat(toEntrance.cli("CONFIG", "SET", "standalone-port", Integer.toString(port))).isEqualTo("OK");
-            await().atMost(PATIENCE).until(() -> network.prepared.get() > 1);
+            await().atMost(TIMEOUT).until(() -> network.prepared.get() > 1);
             try (Connection client = Connection.raw(port)) {
                 assertThat(client.cli("SET", "key", "value")).isEqualTo("OK");
             }

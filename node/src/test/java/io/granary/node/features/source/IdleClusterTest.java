@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 final class IdleClusterTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** The write lease of a primary rests when no client has written for five seconds, but the changes for the source need it. */
     @Test
@@ -32,10 +32,10 @@ final class IdleClusterTest {
             service.status(503);
             try (Connection client = Connection.raw(port)) {
                 assertThat(client.cli("SET", "change:late", "7")).isEqualTo("OK");
-                await().atMost(PATIENCE).until(() -> client.cli("INFO", "lease").contains("write_lease_remaining_ms:0"));
+                await().atMost(TIMEOUT).until(() -> client.cli("INFO", "lease").contains("write_lease_remaining_ms:0"));
             }
             service.status(0);
-            await().atMost(PATIENCE).until(() -> "7".equals(service.rows().get("late")));
+            await().atMost(TIMEOUT).until(() -> "7".equals(service.rows().get("late")));
         }
     }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The versions of changes after a restart with a clock that was set back. */
 final class VersionsAfterRestartTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long DAY_MS = 24 * 3600 * 1000L;
 
     /** The clock of the machine, moved by some time. */
@@ -46,10 +46,10 @@ final class VersionsAfterRestartTest {
                 try (TestNode node = TestNode.startAt(new Moved(-run * DAY_MS), directives.toArray(String[]::new));
                         Connection client = Connection.raw(node)) {
                     assertThat(client.cli("SET", "late:a", value)).isEqualTo("OK");
-                    await().atMost(PATIENCE).untilAsserted(() -> assertThat(service.rows()).containsEntry("a", value));
+                    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(service.rows()).containsEntry("a", value));
                     assertThat(client.cli("SOURCE", "FLUSH", "late")).isEqualTo("OK");
                     client.cli(command);
-                    await().atMost(PATIENCE).until(() -> client.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
+                    await().atMost(TIMEOUT).until(() -> client.cli("INFO", "persistence").contains("aof_rewrite_in_progress:0"));
                 }
             }
         }
