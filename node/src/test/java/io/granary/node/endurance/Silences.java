@@ -146,6 +146,11 @@ final class Silences {
      * so only the lease keeps it from serving. Does nothing if the replica may lack a write that the cluster has to keep.
      */
     void force(int replica, Silence silence) {
+        // this step asks the primary under the lock of the replica, which a step needs that has paused the primary and waits for its successor
+        withoutReplacements(() -> forceNow(replica, silence));
+    }
+
+    private void forceNow(int replica, Silence silence) {
         List<Integer> shard = cluster.shards().ofNode(replica);
         // with a quorum, one of two replicas may lack an acknowledged write, and so may one that is excluded
         boolean mayLack = cluster.conditions().course().hasQuorum() && shard.size() > 2 || cluster.conditions().excludesReplicas();
