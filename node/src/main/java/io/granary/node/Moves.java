@@ -27,8 +27,9 @@ record Moves(Transfers transfers, SlotMigrations migrations) {
                 base.clock(), base.log(), configuration), copies::saveArrivedSlots);
         peers.cluster().onItsWay(migrations::moves);
         copies.replication().dataset().onReplacing(peers.cluster()::replacingData);
+        copies.replication().dataset().onSwap(peers.cluster()::replacedData);
         if (base.clustered()) {
-            copies.persistence().snapshots().record(migrations.openImports());
+            copies.persistence().snapshots().record(migrations.openImports(), peers.cluster()::wholeSlots);
             storage.keyspace().hidden().exempt(slot -> serves(peers.view(), slot));
         }
         return new Moves(transfers, migrations);

@@ -13,19 +13,22 @@ import org.jspecify.annotations.Nullable;
  * @param aofBase whether the RDB is the base of an append-only file
  * @param sourceVersion the highest version of a change for a source, {@value io.granary.persistence.RdbOrigin#SOURCE_VERSION}; 0 for none
  * @param imports a text for each unfinished import of slots, {@value io.granary.persistence.RdbOrigin#IMPORT}
+ * @param ownedSlots the slots that the writer owned as a whole, {@value io.granary.persistence.RdbOrigin#OWNED_SLOTS}; empty for none
  */
 public record RdbOrigin(
         String redisVersion, long createdUnixSeconds, long usedMemoryBytes, @Nullable ReplicationPoint replication, boolean aofBase,
-        long sourceVersion, List<String> imports) {
+        long sourceVersion, List<String> imports, String ownedSlots) {
 
     /** The name of an auxiliary field that other servers ignore. */
     public static final String SOURCE_VERSION = "granary-source-version";
     /** The name of a further such field, which may occur several times. */
     public static final String IMPORT = "granary-import";
+    /** The name of a further such field, with a text such as {@code 0-5460 7000}. */
+    public static final String OWNED_SLOTS = "granary-slots";
 
-    /** The origin of data without changes for sources, and without imports. */
+    /** The origin of data without changes for sources, imports and slots. */
     public RdbOrigin(String redisVersion, long createdUnixSeconds, long usedMemoryBytes, @Nullable ReplicationPoint replication, boolean aofBase) {
-        this(redisVersion, createdUnixSeconds, usedMemoryBytes, replication, aofBase, 0, List.of());
+        this(redisVersion, createdUnixSeconds, usedMemoryBytes, replication, aofBase, 0, List.of(), "");
     }
 
     /**

@@ -242,6 +242,19 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         }
     }
 
+    /** A full sync has replaced the data of this node. The primary owned these slots at the moment of its snapshot. Does no I/O. */
+    public void replacedData(SlotSet ofPrimary) {
+        if (unfinished != null) {
+            unfinished.synced(ofPrimary);
+        }
+    }
+
+    /** The slots that this node owns and does not move key by key. */
+    public SlotSet wholeSlots() {
+        ClusterView view = viewIfPresent();
+        return view == null ? SlotSet.EMPTY : view.ownedBy(view.myself()).filter(slot -> view.migratingTo(slot) == null);
+    }
+
     /** Called once a second. Returns at once. */
     public void tick() {
         if (lostSlots != null) {

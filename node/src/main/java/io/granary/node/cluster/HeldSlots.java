@@ -11,8 +11,8 @@ import io.granary.slots.SlotSet;
  * the keys. It may fail before that, and then its successor has to delete them.
  *
  * <p>But keys may also come back one by one ({@code CLUSTER SETSLOT IMPORTING}), and then the shard has their only copy. A replica gets
- * keys from the replication stream and owners from the bus, in any order. So a slot is held no more when the stream opens it, and no slot
- * after a full sync, which does not tell the open slots. It is held again when the primary claims it at a later offset.
+ * keys from the replication stream and owners from the bus, in any order. So a slot is held no more when the stream opens it. After a full
+ * sync, only the slots that the snapshot names are held. A slot is held again when the primary claims it at a later offset.
  */
 final class HeldSlots {
 
@@ -31,6 +31,12 @@ final class HeldSlots {
     /** This node is a replica after its start, or has just become one. It has the keys that it had in this view. */
     void begin(ClusterView view) {
         held = SlotSet.ALL.filter(view::isOfMyShard);
+    }
+
+    /** The data of this replica are now a snapshot of its primary, which owned these slots. */
+    void synced(SlotSet ofPrimary, ClusterView view) {
+        // a view that is older than the snapshot would show a slot that has just arrived as one that has left
+        held = ofPrimary.filter(view::isOfMyShard);
     }
 
     /** Any node has sent a heartbeat. */

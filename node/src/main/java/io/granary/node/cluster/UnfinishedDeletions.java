@@ -133,6 +133,13 @@ final class UnfinishedDeletions {
         }
     }
 
+    /** This replica has loaded a snapshot at whose moment its primary owned these slots. Does no I/O. */
+    synchronized void synced(SlotSet ofPrimary) {
+        if (view != null) {
+            held.synced(ofPrimary, view);
+        }
+    }
+
     /** A heartbeat has arrived. Does no I/O. */
     synchronized void heard(BusHeader header, ReplicationStatus own) {
         if (view != null) {

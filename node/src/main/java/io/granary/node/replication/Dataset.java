@@ -7,6 +7,7 @@ import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.snapshot.ShadowLoad;
 import io.granary.node.system.Clock;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
+import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -33,6 +34,7 @@ public final class Dataset {
     private final List<Consumer<String>> onHistoryChange = new CopyOnWriteArrayList<>();
     private final List<Runnable> onReplacing = new CopyOnWriteArrayList<>();
     private final List<Runnable> onReplaced = new CopyOnWriteArrayList<>();
+    private final List<Consumer<SlotSet>> onSwap = new CopyOnWriteArrayList<>();
 
     private volatile boolean synced;
     /**
@@ -63,6 +65,11 @@ public final class Dataset {
     /** Adds a listener that is called before a primary's data replace this node's, on the thread that has loaded them. */
     public void onReplacing(Runnable told) {
         onReplacing.add(told);
+    }
+
+    /** Adds a listener that gets the slots of a primary at the moment when its data replace this node's. All slots are locked. */
+    public void onSwap(Consumer<SlotSet> told) {
+        onSwap.add(told);
     }
 
     /**
@@ -269,6 +276,7 @@ public final class Dataset {
                 synced = true;
                 condition.filled();
                 files.replaced();
+                onSwap.forEach(told -> told.accept(data.ownedSlots()));
             });
             return true;
         } finally {

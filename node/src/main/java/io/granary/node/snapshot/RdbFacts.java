@@ -2,6 +2,7 @@ package io.granary.node.snapshot;
 
 import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
+import io.granary.slots.SlotSet;
 import io.granary.slots.packed.NativeBytes;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,9 +16,10 @@ final class RdbFacts {
     private static final long NONE = -1;
     private static final int IMPORTS_MAX = 256;
     /** Enough for every second slot. */
-    private static final int IMPORT_CHARS_MAX = 100_000;
+    private static final int SLOTS_CHARS_MAX = 100_000;
 
     private final List<String> imports = new ArrayList<>();
+    private SlotSet ownedSlots = SlotSet.EMPTY;
     private String producer = "";
     private @Nullable String replicationId;
     private long offset = NONE;
@@ -33,13 +35,22 @@ final class RdbFacts {
             case "repl-stream-db" -> streamDatabase = number(text);
             case RdbOrigin.SOURCE_VERSION -> sourceVersion = Math.max(0, number(text));
             case RdbOrigin.IMPORT -> {
-                if (imports.size() < IMPORTS_MAX && value.length() <= IMPORT_CHARS_MAX) {
-                    imports.add(value.text(IMPORT_CHARS_MAX));
+                if (imports.size() < IMPORTS_MAX && value.length() <= SLOTS_CHARS_MAX) {
+                    imports.add(value.text(SLOTS_CHARS_MAX));
                 }
             }
+            case RdbOrigin.OWNED_SLOTS -> ownedSlots = slots(value);
             default -> {
                 // the field is of no use here
             }
+        }
+    }
+
+    private static SlotSet slots(NativeBytes value) {
+        try {
+            return value.length() <= SLOTS_CHARS_MAX ? SlotSet.parse(value.text(SLOTS_CHARS_MAX)) : SlotSet.EMPTY;
+        } catch (IllegalArgumentException _) {
+            return SlotSet.EMPTY;
         }
     }
 
@@ -59,6 +70,10 @@ final class RdbFacts {
     /** See {@link OpenImports}. */
     List<String> imports() {
         return imports;
+    }
+
+    SlotSet ownedSlots() {
+        return ownedSlots;
     }
 
     /** The version of the server that wrote it, or empty. */

@@ -259,7 +259,8 @@ public final class RdbStream {
         }
         return new RdbOrigin(
                 Version.REDIS, nowMs / 1000, services.keyspace().usedMemory(), ofServer() ? null : point, form.aofBase(),
-                ofServer() ? 0 : services.sourceVersion().get(), ofServer() ? List.of() : services.imports().describe());
+                ofServer() ? 0 : services.sourceVersion().get(), ofServer() ? List.of() : services.imports().describe(),
+                ofServer() ? "" : services.ownedSlots().toString());
     }
 
     private void walkAll(SnapshotWalk walk, RecordCopies taken) throws IOException, InterruptedException {

@@ -7,6 +7,7 @@ import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
+import io.granary.slots.SlotSet;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.AccessClock;
@@ -286,6 +287,11 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
     public long bytesDone() {
         CountingChannel now = source;
         return now == null ? 0 : now.bytes();
+    }
+
+    /** The slots that the writer of the loaded RDB owned as a whole; none if it does not say so. */
+    public SlotSet ownedSlots() {
+        return facts.ownedSlots();
     }
 
     /**

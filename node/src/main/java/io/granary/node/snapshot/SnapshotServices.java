@@ -6,6 +6,7 @@ import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.fault.Faults;
 import io.granary.node.system.Clock;
+import io.granary.slots.SlotSet;
 import io.granary.slots.command.CollectionLimits;
 import io.granary.slots.keyspace.EvictionPolicy;
 import io.granary.slots.keyspace.Keyspace;
@@ -32,6 +33,7 @@ public final class SnapshotServices {
     private final AtomicLong sourceVersion;
     private final CollectionSettings collections;
     private volatile OpenImports imports = OpenImports.NONE;
+    private volatile Supplier<SlotSet> ownedSlots = () -> SlotSet.EMPTY;
 
     /**
      * @param allocator called when a snapshot begins
@@ -77,8 +79,13 @@ public final class SnapshotServices {
         return imports;
     }
 
-    void imports(OpenImports open) {
+    SlotSet ownedSlots() {
+        return ownedSlots.get();
+    }
+
+    void record(OpenImports open, Supplier<SlotSet> owned) {
         imports = open;
+        ownedSlots = owned;
     }
 
     Clock clock() {

@@ -2,6 +2,7 @@ package io.granary.node.snapshot;
 
 import io.granary.node.priority.ThreadPriority;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
+import io.granary.slots.SlotSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -34,9 +35,9 @@ public final class Snapshots implements AutoCloseable {
         this.services = services;
     }
 
-    /** Lets snapshots name the imports of a node in a cluster, and tells it of those in the snapshots that it loads. */
-    public void record(OpenImports imports) {
-        services.imports(imports);
+    /** Lets snapshots name the imports and the slots of a node in a cluster, and tells it of the imports in the snapshots that it loads. */
+    public void record(OpenImports imports, Supplier<SlotSet> ownedSlots) {
+        services.record(imports, ownedSlots);
     }
 
     /** Whether this node or its primary is importing slots. */

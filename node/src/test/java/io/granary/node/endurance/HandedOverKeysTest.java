@@ -205,6 +205,26 @@ class HandedOverKeysTest {
         assertThatKeysAreGone(replica);
     }
 
+    /** Only the snapshot tells the replica that the keys are there because its primary owned the slot. */
+    @Simulated
+    void aPromotedReplicaDeletesWhatHasMovedRightAfterItsFullSync() {
+        EmbeddedNode replica = startWithReplica();
+        assertThat(ask(replica, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", "-2")).isEqualTo("OK");
+        assertThat(ask(source, "DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
+        ask(source, "CLIENT", "KILL", "TYPE", "replica");
+        assertThat(ask(source, "SET", "{06S}stays", "2")).isEqualTo("OK");
+        await().until(() -> ask(replica, "DEBUG", "DIGEST").equals(ask(source, "DEBUG", "DIGEST")));
+        assertThat(ask(source, "INFO", "stats")).contains("sync_full:2");
+        machines.cutOneWay(source.port(), replica.port());
+        move(source, target);
+        machines.kill(source, disks.get(source.port()), true);
+        assertThat(ask(replica, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", "-1")).isEqualTo("OK");
+        await().until(() -> !replica.view().isOfMyShard(3300));
+        assertThat(ask(replica, "DBSIZE")).isEqualTo("2");
+        assertThat(ask(replica, "CLUSTER", "FAILOVER", "FORCE")).isEqualTo("OK");
+        assertThatKeysAreGone(replica);
+    }
+
     @Simulated
     void aSlotThatHasComeBackKeepsItsKeys() throws IOException {
         start(0);

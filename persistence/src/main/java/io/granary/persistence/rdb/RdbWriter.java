@@ -115,6 +115,9 @@ public final class RdbWriter implements SnapshotWriter {
         for (String open : origin.imports()) {
             auxiliary(RdbOrigin.IMPORT, open);
         }
+        if (!origin.ownedSlots().isEmpty()) {
+            auxiliary(RdbOrigin.OWNED_SLOTS, origin.ownedSlots());
+        }
     }
 
     /** Writes the code of a function library. All libraries come before all keys. */
