@@ -81,6 +81,8 @@ final class Edits {
             // only for speed: the node that calculates a second of a backup would walk through hundreds of empty databases
             entry("io/granary/tools/continuous/Replay", List.of(
                     Edit.ofCalls("io/granary/node/config/Configuration.clusterDatabasesMax", (code, _) -> code.loadConstant(DATABASES)))),
+            entry("io/granary/node/features/following/link/Journal", List.of(
+                    Edit.replace("presentMachine()Ljava/lang/String;", Edit.forwardTo(SIMULATOR)))),
             entry("io/granary/node/client/ClientThread", List.of(Edit.ofCalls("java/lang/Thread.currentThread",
                     (code, call) -> code.invokestatic(SIMULATOR, "currentThread", call.typeSymbol())))),
             entry("io/granary/node/cluster/GossipDriver", List.of(Edit.ofCalls("io/granary/gossip/machine/Gossip.handle", (code, call) ->

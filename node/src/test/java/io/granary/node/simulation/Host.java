@@ -2,7 +2,9 @@ package io.granary.node.simulation;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
@@ -23,34 +25,44 @@ public final class Host {
     private final List<Endpoint> endpoints = new ArrayList<>();
     /** The hosts that get no packets from this one. */
     private final List<Host> cutOff = new ArrayList<>();
+    /** The cables that lead to distant hosts. */
+    private final Map<Host, Cable> cables = new HashMap<>();
+    private final boolean ofClients;
     private long delayNanos;
     private double lostShare;
     private int kills;
+    private int lossesOfPower;
     private long slowThreads;
     private boolean dropsHandshakes;
     private boolean paused;
     private boolean ending;
     private boolean powered = true;
 
-    private Host(String name, Scheduler scheduler, double rate, long uptimeNanos, long skewNanos) {
+    private Host(String name, boolean ofClients, Scheduler scheduler, double rate, long uptimeNanos, long skewNanos) {
         this.name = name;
+        this.ofClients = ofClients;
         this.scheduler = scheduler;
         this.rate = rate;
         this.uptimeNanos = uptimeNanos;
         this.skewNanos = skewNanos;
     }
 
-    static Host withExactClocks(String name, Scheduler scheduler) {
-        return new Host(name, scheduler, 1, 0, 0);
+    /** A machine for clients of the test. Its clocks are exact. */
+    static Host ofClients(String name, Scheduler scheduler) {
+        return new Host(name, true, scheduler, 1, 0, 0);
     }
 
     static Host withDriftingClocks(String name, Scheduler scheduler, RandomGenerator random) {
-        return new Host(name, scheduler, 1 + random.nextDouble(-DRIFT_MAX, DRIFT_MAX), random.nextLong(UPTIME_NANOS_MAX),
+        return new Host(name, false, scheduler, 1 + random.nextDouble(-DRIFT_MAX, DRIFT_MAX), random.nextLong(UPTIME_NANOS_MAX),
                 random.nextLong(-SKEW_NANOS_MAX, SKEW_NANOS_MAX));
     }
 
     public String name() {
         return name;
+    }
+
+    boolean isOfClients() {
+        return ofClients;
     }
 
     // ---- the process ----
@@ -83,6 +95,7 @@ public final class Host {
         enter();
         Simulation.note(withoutPower ? "loses its power" : "is killed");
         kills++;
+        lossesOfPower += withoutPower ? 1 : 0;
         ending = true;
         powered = !withoutPower;
         List.copyOf(endpoints).forEach(endpoint -> endpoint.endWithProcess(withoutPower));
@@ -99,6 +112,11 @@ public final class Host {
     /** How many processes of this host have been killed. */
     public int kills() {
         return kills;
+    }
+
+    /** What Linux calls the boot ID: it changes with each loss of power. */
+    String bootId() {
+        return name + "-" + lossesOfPower;
     }
 
     /**
@@ -162,6 +180,17 @@ public final class Host {
         cutOff.removeIf(each -> each == other);
     }
 
+    /** The packets to another host pass a cable from now on. */
+    public void route(Host other, Cable cable) {
+        cables.put(other, cable);
+    }
+
+    /** Sends a packet into the cable to another host. Returns how long it needs there; 0 without a cable. */
+    long carry(Host other, int bytes) {
+        Cable cable = cables.get(other);
+        return cable == null ? 0 : cable.carry(bytes, scheduler.nowNanos());
+    }
+
     /** Each packet from or to this host takes so much longer from now on. */
     public void delayMs(long ms) {
         delayNanos = TimeUnit.MILLISECONDS.toNanos(ms);
@@ -195,7 +224,8 @@ public final class Host {
     }
 
     boolean reaches(Host other) {
-        return powered && other.powered && !cutOff.contains(other);
+        Cable cable = cables.get(other);
+        return powered && other.powered && !cutOff.contains(other) && (cable == null || !cable.isCut());
     }
 
     long delayNanos() {

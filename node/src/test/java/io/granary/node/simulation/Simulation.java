@@ -49,7 +49,7 @@ public final class Simulation {
         // the test derives its own choices from the seed itself
         random = new SplittableRandom(chosen.seed()).split();
         scheduler = new Scheduler(random.split());
-        network = new Network(scheduler, random.split(), Host.withExactClocks("test", scheduler));
+        network = new Network(scheduler, random.split(), Host.ofClients("test", scheduler));
     }
 
     /** Plays on the calling thread. Returns what has gone wrong, or null. */
@@ -115,6 +115,11 @@ public final class Simulation {
     public static Host newHost(String name) {
         Simulation play = current();
         return Host.withDriftingClocks(name, play.scheduler, play.random);
+    }
+
+    /** A further machine for clients, which has a place in the network. Its clocks are exact. */
+    public static Host newHostOfClients(String name) {
+        return Host.ofClients(name, current().scheduler);
     }
 
     /** The host on which the test begins. Its clocks are exact. */

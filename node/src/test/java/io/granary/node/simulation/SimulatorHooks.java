@@ -27,6 +27,11 @@ public final class SimulatorHooks {
         return Simulation.current().scheduler().standsFor();
     }
 
+    /** The boot ID of the machine. */
+    public static String presentMachine() {
+        return Simulation.current().scheduler().host().bootId();
+    }
+
     public static void log(byte[] lines) {
         Simulation.note(new String(lines, StandardCharsets.UTF_8));
     }

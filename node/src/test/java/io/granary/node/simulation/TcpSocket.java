@@ -98,7 +98,7 @@ final class TcpSocket extends Endpoint {
         if (taken.length > 0) {
             bytes.get(taken);
             unread += taken.length;
-            if (host != network.outside() && remoteHost != network.outside()) {
+            if (!host.isOfClients() && !remoteHost.isOfClients()) {
                 // INFO tells the test's clients figures of the real JVM
                 network.scheduler().trace(Arrays.hashCode(taken));
             }
@@ -112,7 +112,7 @@ final class TcpSocket extends Endpoint {
     }
 
     private void sendBytes(ByteBuffer piece) {
-        send(() -> {
+        send(piece.remaining(), () -> {
             if (peer.closed || peer.failure != null) {
                 peer.send(() -> fail(RESET));
             } else {
@@ -163,7 +163,11 @@ final class TcpSocket extends Endpoint {
     // ---- packets ----
 
     private void send(Runnable arrival) {
-        long delayNanos = network.latencyNanos() + host.delayNanos() + remoteHost.delayNanos();
+        send(0, arrival);
+    }
+
+    private void send(int bytes, Runnable arrival) {
+        long delayNanos = network.latencyNanos() + host.delayNanos() + remoteHost.delayNanos() + host.carry(remoteHost, bytes);
         if (isBetweenNodes() && network.loses(Math.max(host.lostShare(), remoteHost.lostShare()))) {
             delayNanos += network.retransmissionNanos();
         }
@@ -191,7 +195,7 @@ final class TcpSocket extends Endpoint {
     }
 
     private boolean isBetweenNodes() {
-        return host != network.outside() && remoteHost != network.outside() && host != remoteHost;
+        return !host.isOfClients() && !remoteHost.isOfClients() && host != remoteHost;
     }
 
     // ---- the end ----
@@ -257,7 +261,7 @@ final class TcpSocket extends Endpoint {
             close();
         } else {
             outgoing.clear();
-            if (remoteHost == network.outside()) {
+            if (remoteHost != null && remoteHost.isOfClients()) {
                 abort();
             } else {
                 vanish();
