@@ -26,6 +26,7 @@ final class Edits {
     private static final ClassDesc THREAD = ClassDesc.of(Thread.class.getName());
     private static final long PROCESS_ID = 4711;
     private static final int DATABASES = 16;
+    private static final long RESIDENT_BYTES = 200L << 20;
 
     /** A class has a call of {@link #calls} only if it contains one of these names. */
     private static final List<String> CALLED = List.of("nanoTime", "currentTimeMillis", "newThread", "java/lang/ProcessHandle");
@@ -81,6 +82,10 @@ final class Edits {
             // only for speed: the node that calculates a second of a backup would walk through hundreds of empty databases
             entry("io/granary/tools/continuous/Replay", List.of(
                     Edit.ofCalls("io/granary/node/config/Configuration.clusterDatabasesMax", (code, _) -> code.loadConstant(DATABASES)))),
+            // a node that follows reads INFO, so the figures of the real process would change the bytes between nodes
+            entry("io/granary/node/system/Machine", List.of(
+                    Edit.replace("residentBytes()J", (code, _) -> code.loadConstant(RESIDENT_BYTES).lreturn()),
+                    Edit.replace("cpuTime()Lio/granary/node/system/Machine$CpuTime;", Edit.forwardTo(SIMULATOR)))),
             entry("io/granary/node/features/following/link/Journal", List.of(
                     Edit.replace("presentMachine()Ljava/lang/String;", Edit.forwardTo(SIMULATOR)))),
             entry("io/granary/node/client/ClientThread", List.of(Edit.ofCalls("java/lang/Thread.currentThread",

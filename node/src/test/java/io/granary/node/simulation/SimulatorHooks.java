@@ -3,6 +3,7 @@ package io.granary.node.simulation;
 import io.granary.gossip.Input;
 import io.granary.gossip.Output;
 import io.granary.gossip.machine.Gossip;
+import io.granary.node.system.Machine;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -30,6 +31,10 @@ public final class SimulatorHooks {
     /** The boot ID of the machine. */
     public static String presentMachine() {
         return Simulation.current().scheduler().host().bootId();
+    }
+
+    public static Machine.CpuTime cpuTime() {
+        return new Machine.CpuTime(0, 0);
     }
 
     public static void log(byte[] lines) {
