@@ -79,8 +79,8 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         Configuration configuration = base.configuration();
         return new KeySources(
                 configuration.sources().definitions(), configuration.directory().resolve(configuration.text("source-drivers").value()),
-                storage.keyspace(), storage.sourceVersion(), base.condition(), peers::view, peers.cluster().endpoints(), node::background,
-                base.clock(), base.log(), base.faults());
+                storage.keyspace(), storage.sourceVersion(), peers.agreement().travelling()::firstEpoch, base.condition(), peers::view,
+                peers.cluster().endpoints(), node::background, base.clock(), base.log(), base.faults());
     }
 
     private static LinkFile linkFile(Foundation base, String name) {

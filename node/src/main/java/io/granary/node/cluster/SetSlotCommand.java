@@ -52,6 +52,8 @@ final class SetSlotCommand implements AutoCloseable {
     private static final long REPLICAS_MS_MAX = 60_000;
     private static final long UNTIMED = -1;
     private static final String TAKING_OVER = "A replica takes over from this node, please try again";
+    private static final CommandException PAIRED =
+            Errors.err("The slots of a site of a pair do not move key by key. Use 'granary reshard' or CLUSTER MIGRATESLOTS");
     private static final int WAITING_MAX = 1024;
     private static final long VIEW_MS_MAX = 1000;
     private static final long THREAD_KEPT_S = 10;
@@ -120,7 +122,7 @@ final class SetSlotCommand implements AutoCloseable {
                     + " CLUSTER SETSLOT cannot be used at this time");
         }
         if (!fromPrimary) {
-            requireMovable(call.keyspace(), wish);
+            requireMovable(call.keyspace(), wish, client != null && client.isPaired());
         }
         if (fromPrimary) {
             services.order(new OperatorRequest.FromPrimary(wish.request(keysLeft(call.keyspace(), wish))));
@@ -137,9 +139,12 @@ final class SetSlotCommand implements AutoCloseable {
 
     /**
      * Refuses to move a slot key by key if it has keys of a standalone server. The tool would not see them, and they would be lost with the
-     * slot.
+     * slot. A site of a pair refuses each such move: its log shows deletions, and the standby has the keys again only after the end.
      */
-    private static void requireMovable(Keyspace keyspace, Wish wish) {
+    private static void requireMovable(Keyspace keyspace, Wish wish, boolean paired) {
+        if (paired && (wish.verb().equals("MIGRATING") || wish.verb().equals("IMPORTING"))) {
+            throw PAIRED;
+        }
         CommandException refusal = wish.verb().equals("MIGRATING") ? unseenKeys(keyspace, wish) : null;
         if (refusal != null) {
             throw refusal;

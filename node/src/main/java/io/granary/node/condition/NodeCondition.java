@@ -42,6 +42,7 @@ public final class NodeCondition {
     private volatile boolean linearizable;
     private volatile long barredFlags = WRITES;
     private volatile @Nullable FollowedServer followed;
+    private volatile boolean paired;
     /**
      * Whether there is a pause, a held slot, a read-only role or a server that is followed. Each command that writes reads this while it
      * holds its lock.
@@ -244,7 +245,22 @@ public final class NodeCondition {
      */
     public @Nullable CommandException refusalByRole(int server) {
         FollowedServer source = followed;
-        return readOnly ? Errors.READ_ONLY : source != null && source.target() == server ? source.refusal() : null;
+        return readOnly ? Errors.READ_ONLY : source != null && source.covers(server) ? source.refusal() : null;
+    }
+
+    /** Why clients may not change what comes from the active site of a pair; null if they may. */
+    public @Nullable CommandException refusalBySite() {
+        FollowedServer source = followed;
+        return source != null && source.covers(NO_KEYS) ? source.refusal() : null;
+    }
+
+    /** Whether the cluster is a site of a pair. */
+    public boolean paired() {
+        return paired;
+    }
+
+    public void paired(boolean on) {
+        paired = on;
     }
 
     /** Sets the server outside whose data this node has a copy of; null for none. The locks of all slots are held. */

@@ -81,6 +81,16 @@ public final class BackgroundCommands implements InternalCommands, AutoCloseable
         return ran;
     }
 
+    /**
+     * As {@link #inSlot(int, Runnable)}, for a change of data that clients see. Also returns false while the selected database is the copy
+     * of a server outside, because only that server decides about its keys.
+     */
+    public boolean inOwnSlot(int ofKeys, Runnable step) {
+        boolean ran = inSlot(ofKeys, () -> mayChange(ofKeys) && !services.keyspace().isCopy(database()), step);
+        wakeReaders();
+        return ran;
+    }
+
     /** Tells the readers of the log that it has grown. No lock is held. */
     public void wakeReaders() {
         if (log.active()) {

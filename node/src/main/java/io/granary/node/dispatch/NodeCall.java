@@ -109,6 +109,11 @@ public class NodeCall extends SlotCall {
         return services.clock().nanos();
     }
 
+    /** As {@link NodeCondition#paired}. */
+    public boolean isPaired() {
+        return condition.paired();
+    }
+
     /** For whom the call runs. */
     public Caller caller() {
         return caller;

@@ -88,6 +88,11 @@ public final class Functions implements FunctionStore {
         return libraries;
     }
 
+    /** The names of the libraries. */
+    public List<String> names() {
+        return current.all().stream().map(FunctionLibrary::name).toList();
+    }
+
     /** The code of a library, or null if there is none of that name. */
     public byte @Nullable [] code(String name) {
         FunctionLibrary library = current.find(name);

@@ -51,6 +51,7 @@ public final class Agreement implements AutoCloseable {
     private final SharedFollowing following;
     private final SharedIndexes indexes;
     private final SharedPromise promise;
+    private final TravellingState travelling;
     private final SharedNodes nodes;
     private final FunctionsForPrimary forPrimary;
     private final ClusterKeys keys;
@@ -75,9 +76,10 @@ public final class Agreement implements AutoCloseable {
         this.clock = clock;
         this.log = log;
         this.faults = faults;
+        TravellingNames names = new TravellingNames(configuration, condition);
         this.users = new SharedUsers(sharing, users, name -> !configuration.text("aclfile").isEmpty()
-                || configuration.users().rules().containsKey(name) || Login.of(configuration).name().equals(name), log);
-        settings = new SharedSettings(sharing, configuration, this.users, condition::awaitsData, log);
+                || configuration.users().rules().containsKey(name) || Login.of(configuration).name().equals(name), names, log);
+        settings = new SharedSettings(sharing, configuration, this.users, names, condition::awaitsData, log);
         libraries = new SharedLibraries(sharing, scripting.functions(), update, condition::replica);
         scripting.onChange(libraries);
         keys = new ClusterKeys(sharing, users, configuration);
@@ -85,6 +87,7 @@ public final class Agreement implements AutoCloseable {
         following = new SharedFollowing(sharing, () -> nodes.allHave(sharing.document()));
         indexes = new SharedIndexes(sharing, () -> !nodes.allHave(sharing.document()));
         view = cluster::view;
+        travelling = new TravellingState(sharing, names, following, users, scripting.functions(), configuration, view);
         promise = new SharedPromise(sharing, nodes, configuration, view, log);
         forPrimary = new FunctionsForPrimary(sharing, view, nodes);
         this.condition = condition;
@@ -123,6 +126,11 @@ public final class Agreement implements AutoCloseable {
     /** The definitions of the search indexes that cover the cluster. */
     public SharedIndexes indexes() {
         return indexes;
+    }
+
+    /** What a standby gets from the active site of its pair. */
+    public TravellingState travelling() {
+        return travelling;
     }
 
     public SharedPromise promise() {

@@ -1,5 +1,8 @@
 package io.granary.node.shared;
 
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
 /** The kinds of entries that this version applies. */
 enum SharedKind {
     USER("user", "users"),
@@ -8,6 +11,8 @@ enum SharedKind {
     /** Which server the cluster follows. All nodes have to agree on it, so no setting turns it off alone. */
     FOLLOWING("following", SharedKind.ALWAYS),
     PROMISE("promise", SharedKind.ALWAYS),
+    /** See {@link TravellingState#firstEpoch}. */
+    VERSIONS("versions", SharedKind.ALWAYS),
     INDEX("index", SharedKind.ALWAYS),
     ALIAS("alias", SharedKind.ALWAYS),
     SYNONYMS("synonyms", SharedKind.ALWAYS),
@@ -22,6 +27,11 @@ enum SharedKind {
     SharedKind(String word, String directive) {
         this.word = word;
         this.directive = directive;
+    }
+
+    /** The kind with a name in a document; null for one of a later version. */
+    static @Nullable SharedKind of(String word) {
+        return Arrays.stream(values()).filter(kind -> kind.word.equals(word)).findFirst().orElse(null);
     }
 
     /** The name in a document. */

@@ -26,15 +26,19 @@ public final class SharedSettings {
     private final Sharing sharing;
     private final Configuration configuration;
     private final SharedUsers users;
+    private final TravellingNames travelling;
     private final BooleanSupplier loading;
     private final NodeLog log;
     private final List<String> refusals = new CopyOnWriteArrayList<>();
     private String applied = "";
 
-    SharedSettings(Sharing sharing, Configuration configuration, SharedUsers users, BooleanSupplier loading, NodeLog log) {
+    SharedSettings(
+            Sharing sharing, Configuration configuration, SharedUsers users, TravellingNames travelling, BooleanSupplier loading,
+            NodeLog log) {
         this.sharing = sharing;
         this.configuration = configuration;
         this.users = users;
+        this.travelling = travelling;
         this.loading = loading;
         this.log = log;
     }
@@ -48,6 +52,7 @@ public final class SharedSettings {
         apply();
         Login before = Login.of(configuration);
         List<String> names = names(namesAndValues);
+        travelling.requireOwn(call, SharedKind.SETTING, names);
         Map<String, String> guarantees = new TreeMap<>();
         GUARANTEES.stream().filter(names::contains).forEach(name -> guarantees.put(name, value(name)));
         if (names.contains(REQUIRED)) {

@@ -5,7 +5,9 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.shared.SharedFile.Content;
 import io.granary.node.system.Clock;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
@@ -123,6 +125,26 @@ final class SharedState {
         if (phase instanceof Meeting met) {
             phase = new Meeting(met.isNew, met.brought, met.since.with(entries), met.common);
         }
+    }
+
+    /**
+     * Notes entries of another cluster as changes of this node. The later of two entries stays the later one.
+     *
+     * @param compared the document from which the caller has computed the entries
+     * @return false if the document has changed since then, so that nothing was noted
+     */
+    synchronized boolean adopt(SharedDocument compared, Collection<SharedEntry> foreign) {
+        if (!document().version().equals(compared.version())) {
+            return false;
+        }
+        long timeMs = compared.nextTimeMs(clock.unixMs());
+        long tie = random.nextLong() >> 1;
+        List<SharedEntry> entries = new ArrayList<>();
+        for (SharedEntry entry : foreign.stream().sorted(Comparator.comparing(SharedEntry::stamp)).toList()) {
+            entries.add(new SharedEntry(entry.kind(), entry.name(), new Stamp(timeMs, tie + entries.size()), entry.content()));
+        }
+        current = new Content(compared.with(entries), current.alone());
+        return true;
     }
 
     /**

@@ -21,24 +21,30 @@ import java.util.function.Predicate;
  */
 public final class SharedUsers {
 
+    /** The user with which the sites of a pair log in to each other. No file declares it. */
+    public static final String PAIR = "granary-pair";
+
     private final Sharing sharing;
     private final Users users;
     private final Predicate<String> needed;
+    private final TravellingNames travelling;
     private final NodeLog log;
     private final List<String> refusals = new CopyOnWriteArrayList<>();
     /** The version of the document that the users have. */
     private String applied = "";
 
     /** @param needed whether the files of this node may declare a user, or the nodes log in with it */
-    SharedUsers(Sharing sharing, Users users, Predicate<String> needed, NodeLog log) {
+    SharedUsers(Sharing sharing, Users users, Predicate<String> needed, TravellingNames travelling, NodeLog log) {
         this.sharing = sharing;
         this.users = users;
         this.needed = needed;
+        this.travelling = travelling;
         this.log = log;
     }
 
     /** ACL SETUSER. */
     public synchronized void set(NodeCall call, String name, List<String> rules) throws BadRuleException {
+        travelling.requireOwn(call, SharedKind.USER, List.of(name));
         apply();
         users.set(name, rules);
         record(call, List.of(name));
@@ -46,6 +52,7 @@ public final class SharedUsers {
 
     /** ACL DELUSER. Returns how many of the users existed. */
     public synchronized long delete(NodeCall call, List<String> names) {
+        travelling.requireOwn(call, SharedKind.USER, names);
         apply();
         long deleted = names.stream().filter(users::delete).count();
         record(call, new HashSet<>(names));
@@ -59,7 +66,10 @@ public final class SharedUsers {
         String errors = file.load();
         if (errors.isEmpty()) {
             names.addAll(names());
+            names.remove(PAIR);
             record(call, names);
+            renew();
+            apply();
         }
         return errors;
     }

@@ -168,7 +168,8 @@ public final class Sharing {
         return true;
     }
 
-    private void store() {
+    /** Saves the changes. Not for an event loop. */
+    void store() {
         try {
             state.store();
         } catch (IOException reason) {

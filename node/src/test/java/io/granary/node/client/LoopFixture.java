@@ -158,8 +158,8 @@ final class LoopFixture implements AutoCloseable {
                 keyspace, keyspace.memory().size() / 5 * 4, Clock.SYSTEM, new SplittableRandom(1), condition, units,
                 configuration);
         Endpoints endpoints = new Endpoints(configuration);
-        sources = new KeySources(definitions, Path.of("drivers"), keyspace, new AtomicLong(), condition, view, endpoints, this::background,
-                Clock.SYSTEM, NodeLog.silent(), faults);
+        sources = new KeySources(definitions, Path.of("drivers"), keyspace, new AtomicLong(), () -> 0, condition, view, endpoints,
+                this::background, Clock.SYSTEM, NodeLog.silent(), faults);
         services = new DispatchServices(
                 keyspace, table, new CallSettingsSource(guard, condition, configuration), clock, condition,
                 barrier, busyScripts, units, guard, registry.monitors(), new SlowLog(), new ObservedCalls(configuration),

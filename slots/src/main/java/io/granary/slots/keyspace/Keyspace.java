@@ -31,12 +31,15 @@ public final class Keyspace implements AutoCloseable {
     /** Stands for all databases of a node without cluster mode, or for those of the cluster. See {@link #onFlush}. */
     public static final int ALL = -1;
 
+    /** In place of the number of a standalone server: the cluster together with all its standalone servers. */
+    public static final int ALL_SERVERS = -3;
+
     private static final int NO_COPY = -2;
     private static final int HEAPS_MAX = 16;
     private static final int STEPS_OF_A_MOVE = 64;
     private final NativeMemory memory;
     private final KeyHash keyHash;
-    /** The standalone server, or -1 for the cluster, whose keys are a copy; {@link #NO_COPY} for none. */
+    /** Which keys are a copy: see {@link #copyTo}; {@link #NO_COPY} for none. */
     private volatile int copy = NO_COPY;
     private final boolean clustered;
     private final DatabaseNumbers numbers;
@@ -290,10 +293,10 @@ public final class Keyspace implements AutoCloseable {
      * stays valid while the caller holds the lock of a slot.
      */
     public boolean isCopy(int database) {
-        return copy != NO_COPY && numbers.standaloneServer(database) == copy;
+        return copy != NO_COPY && (copy == ALL_SERVERS || numbers.standaloneServer(database) == copy);
     }
 
-    /** Sets which keys are such a copy: those of a standalone server, or of the cluster (-1). The locks of all slots are held. */
+    /** Sets which keys are such a copy: those of a standalone server, of the cluster (-1), or of {@link #ALL_SERVERS}. All locks are held. */
     public void copyTo(int standaloneServer) {
         copy = standaloneServer;
     }

@@ -388,7 +388,7 @@ final class LocalSearches implements AutoCloseable {
         try (BackgroundCommands changes = writes.get()) {
             NodeSearch.forEachKey(indexes, index, slots, key -> {
                 byte[] name = key.getBytes(StandardCharsets.ISO_8859_1);
-                if (!changes.inSlot(Slot.of(name), () -> changes.run(DELETE, name))) {
+                if (!changes.inOwnSlot(Slot.of(name), () -> changes.run(DELETE, name))) {
                     throw new CommandException("ERR a node cannot delete keys now. The index still exists");
                 }
             });

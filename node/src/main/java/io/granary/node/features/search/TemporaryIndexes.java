@@ -51,7 +51,7 @@ final class TemporaryIndexes {
 
     private void dropForgotten(int database, int slot) {
         commands.select(database);
-        boolean checked = commands.inSlot(slot, () -> {
+        boolean checked = commands.inOwnSlot(slot, () -> {
             Indexes indexes = indexes(database, slot);
             if (indexes != null) {
                 indexes.forgotten().forEach(name -> commands.run(bytes("FT.DROPINDEX"), bytes(name), bytes("DD")));

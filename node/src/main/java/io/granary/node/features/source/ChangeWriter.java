@@ -312,7 +312,7 @@ final class ChangeWriter {
             postponed.taken(clock.unixMs());
         }
         boolean heard = confirmations.isAwaited(key, entry.version());
-        commands.inSlot(entry.slot(), () -> {
+        commands.inOwnSlot(entry.slot(), () -> {
             // a row that was read before the source had the change is out of date
             written.accept(key);
             boolean newest = queue.remove(entry, commands);

@@ -29,6 +29,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,13 +50,12 @@ final class ChangedKeys {
     /** Gives a writer to each source that gets changes. */
     ChangedKeys(
             SourceList sources, Loads loads, SourceThreads threads, Keyspace keyspace, AtomicLong latestVersion,
-            NodeCondition condition,
-            Supplier<@Nullable ClusterView> view, Clock clock, Faults faults) {
+            LongSupplier firstEpoch, NodeCondition condition, Supplier<@Nullable ClusterView> view, Clock clock, Faults faults) {
         this.sources = sources;
         this.keyspace = keyspace;
         this.condition = condition;
         this.view = view;
-        versions = new Versions(latestVersion, this::configEpoch, clock::unixMicros);
+        versions = new Versions(latestVersion, () -> firstEpoch.getAsLong() + configEpoch(), clock::unixMicros);
         SlotTags tags = new SlotTags();
         for (KeySource source : sources.all()) {
             if (source.definition().writes() != Writes.NONE) {
@@ -80,10 +80,10 @@ final class ChangedKeys {
         return cluster == null ? 0 : cluster.myself().configEpoch();
     }
 
-    /** Whether this node alone has the keys of a slot. They do not move one by one. */
+    /** Whether this node alone has the keys of a slot. They do not move one by one, and are no copy of another cluster. */
     private boolean owns(int slot) {
         ClusterView cluster = view.get();
-        return cluster == null ? !condition.replica() : cluster.isMine(slot) && !moves(cluster, slot);
+        return cluster == null ? !condition.replica() : cluster.isMine(slot) && !moves(cluster, slot) && !keyspace.isCopy(0);
     }
 
     private static boolean moves(ClusterView cluster, int slot) {

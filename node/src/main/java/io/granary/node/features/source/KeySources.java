@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,7 @@ public final class KeySources implements NodeFeature, SourcedKeys {
     private final Path drivers;
     private final Keyspace keyspace;
     private final AtomicLong latestVersion;
+    private final LongSupplier firstEpoch;
     private final NodeCondition condition;
     private final Supplier<@Nullable ClusterView> view;
     private final Endpoints endpoints;
@@ -71,13 +73,15 @@ public final class KeySources implements NodeFeature, SourcedKeys {
     /**
      * @param drivers the folder with JDBC drivers
      * @param latestVersion the highest version of a change that the data or the log of this node have had
+     * @param firstEpoch what {@link Versions} adds to the config epoch
      * @param background makes what stores loaded values
      */
     public KeySources(
-            List<SourceDefinition> definitions, Path drivers, Keyspace keyspace, AtomicLong latestVersion, NodeCondition condition,
-            Supplier<@Nullable ClusterView> view, Endpoints endpoints, Supplier<BackgroundCommands> background, Clock clock, NodeLog log,
-            Faults faults) {
+            List<SourceDefinition> definitions, Path drivers, Keyspace keyspace, AtomicLong latestVersion, LongSupplier firstEpoch,
+            NodeCondition condition, Supplier<@Nullable ClusterView> view, Endpoints endpoints, Supplier<BackgroundCommands> background,
+            Clock clock, NodeLog log, Faults faults) {
         this.latestVersion = latestVersion;
+        this.firstEpoch = firstEpoch;
         this.definitions = definitions;
         this.drivers = drivers;
         this.keyspace = keyspace;
@@ -128,7 +132,7 @@ public final class KeySources implements NodeFeature, SourcedKeys {
         loads = new Loads(threads, clock, faults);
         needed = new NeededKeys(sources, loads, keyspace, condition, view, endpoints);
         if (definitions.stream().anyMatch(definition -> definition.writes() != Writes.NONE)) {
-            changed = new ChangedKeys(sources, loads, threads, keyspace, latestVersion, condition, view, clock, faults);
+            changed = new ChangedKeys(sources, loads, threads, keyspace, latestVersion, firstEpoch, condition, view, clock, faults);
             changed.start();
         }
     }

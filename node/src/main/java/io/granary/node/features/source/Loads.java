@@ -123,7 +123,7 @@ final class Loads {
         }
         List<Frame> replies = new ArrayList<>();
         AtomicBoolean stored = new AtomicBoolean();
-        boolean done = commands.inSlot(load.slot(), () -> {
+        boolean done = commands.inOwnSlot(load.slot(), () -> {
             if (running.remove(load.name(), load)) {
                 Row newest = newest(commands, load, row);
                 stored.set(newest != null);

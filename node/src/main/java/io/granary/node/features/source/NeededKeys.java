@@ -148,6 +148,10 @@ final class NeededKeys {
             if (condition.replica()) {
                 throw redirect(found.source());
             }
+            if (keyspace.isCopy(0)) {
+                // the row may exist, so the key must not count as missing
+                throw found.source().error("is only asked by the cluster that accepts writes");
+            }
             KeyLoad earlier = earlier(found);
             if (earlier != null && earlier.end() == End.FAILED) {
                 throw Objects.requireNonNull(earlier.failure());
@@ -173,7 +177,7 @@ final class NeededKeys {
         private void refresh(Found found, long expiryMs) {
             Times times = found.source().definition().times();
             long validUntilMs = expiryMs - times.stale();
-            if (nowMs < validUntilMs - times.refresh() || times.stale() + times.refresh() == 0) {
+            if (nowMs < validUntilMs - times.refresh() || times.stale() + times.refresh() == 0 || keyspace.isCopy(0)) {
                 return;
             }
             if (condition.replica()) {

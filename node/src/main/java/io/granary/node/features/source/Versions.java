@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
  *
  * <p>The upper bits are the config epoch of the node. A node that takes over a slot always has a higher one than the earlier owner, so
  * the clocks of the nodes do not matter. The lower bits are the time in units of 16 microseconds, and at least one more than in the
- * change before.
+ * change before. A site of a pair adds a number to its config epochs, so that they are above those of the site that was active before.
  *
  * <p>After a restart, the clock may show a time before the earlier changes. So snapshots contain the latest number, and the log
  * contains the numbers of the changes since then. A node that loads or repeats them goes on from the highest one.

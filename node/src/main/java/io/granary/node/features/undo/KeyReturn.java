@@ -199,7 +199,7 @@ final class KeyReturn {
         commands.select(database);
         // the log reads long arguments at the end of the step
         try (Arena arena = Arena.ofConfined()) {
-            boolean ran = commands.holdsLease() && commands.inSlot(table.store().slot(), () -> {
+            boolean ran = commands.holdsLease() && commands.inOwnSlot(table.store().slot(), () -> {
                 // SWAPDB may have given the keys another database meanwhile
                 if (table.store().database() == database) {
                     writeSome(table, commands, arena);
