@@ -63,9 +63,10 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
                 following, storage.keyspace(), peers.connector(), peers.changes(), copies.replicas(), node::services,
                 session -> repeats(base, clients, node, session),
                 session -> node.loops().dispatcher(session.channel().eventLoop()).announceChanges());
-        return new FollowingFeature(base.clustered(), following, followed, new LinkServices(
+        return new FollowingFeature(base.clustered(), followed, new LinkServices(
                 peers.cluster()::view, node::table, node::background, copies.replicas().acknowledgements(), peers.nodes(), node::allocator,
-                base.configuration(), base.clock(), base.faults(), base.log()), base.surroundings().disk());
+                base.configuration(), base.clock(), base.faults(), base.log(), following, storage.history(), node::services),
+                base.surroundings().disk());
     }
 
     /** What applies the changes of another server that come over a connection. */

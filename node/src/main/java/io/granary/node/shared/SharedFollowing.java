@@ -2,18 +2,17 @@ package io.granary.node.shared;
 
 import io.granary.node.shared.SharedState.Change;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** What the document says of the server that the cluster follows. The package {@code following} knows what the words mean. */
+/** What the document says of the server or the site that the cluster follows. The package {@code following} knows what the entries mean. */
 public final class SharedFollowing {
-
-    private static final String NAME = "source";
 
     private final Sharing sharing;
     private final BooleanSupplier known;
-    private Consumer<List<String>> listener = _ -> { };
-    private List<String> applied = List.of();
+    private Consumer<Map<String, List<String>>> listener = _ -> { };
+    private Map<String, List<String>> applied = Map.of();
 
     /** @param known whether all nodes that can be reached have the present document */
     SharedFollowing(Sharing sharing, BooleanSupplier known) {
@@ -21,35 +20,47 @@ public final class SharedFollowing {
         this.known = known;
     }
 
-    /** Sets what is told of the present words, at once and after each change. Not on a thread that holds locks of slots. */
-    public synchronized void onChange(Consumer<List<String>> told) {
+    /** Sets what is told of the entries, at once and after each change. Not on a thread that holds locks of slots. */
+    public synchronized void onChange(Consumer<Map<String, List<String>>> told) {
         listener = told;
-        applied = List.of();
+        applied = Map.of();
         apply();
+    }
+
+    /** The words of each entry, by its name. */
+    public Map<String, List<String>> entries() {
+        return sharing.isOn() ? sharing.document().contents(SharedKind.FOLLOWING) : Map.of();
     }
 
     /**
-     * Changes the words for all nodes, and applies them here. Not for an event loop.
+     * Changes entries for all nodes at once, and applies them here. No words delete an entry. Not for an event loop.
      *
      * @throws io.granary.slots.command.CommandException if this node cannot save the change
      */
-    public void set(List<String> words) {
-        sharing.record(SharedKind.FOLLOWING, List.of(new Change(NAME, words)));
-        apply();
+    public void set(Map<String, List<String>> changes) {
+        try {
+            sharing.record(SharedKind.FOLLOWING, changes.keySet().stream().sorted().map(name -> new Change(name, changes.get(name))).toList());
+        } finally {
+            apply();
+        }
     }
 
-    /** Whether all nodes that can be reached have the present words. */
+    /** Names the content of the whole document. */
+    public String version() {
+        return sharing.document().version();
+    }
+
+    /** Whether all nodes that can be reached have the present entries. */
     public boolean isKnownToAll() {
         return known.getAsBoolean();
     }
 
-    /** Tells the listener if the document has changed. */
+    /** Tells the listener if the entries have changed. */
     synchronized void apply() {
-        SharedEntry entry = sharing.document().find(SharedKind.FOLLOWING, NAME);
-        List<String> words = entry == null || !sharing.isOn() ? List.of() : entry.content();
-        if (!words.equals(applied)) {
-            listener.accept(words);
-            applied = words;
+        Map<String, List<String>> entries = entries();
+        if (!entries.equals(applied)) {
+            listener.accept(entries);
+            applied = entries;
         }
     }
 }

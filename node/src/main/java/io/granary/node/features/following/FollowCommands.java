@@ -32,7 +32,7 @@ public final class FollowCommands {
     private final FollowedCommand followed;
     private final Body<NodeCall> reports;
 
-    /** @param reports runs CLUSTER FOLLOW STATUS, REACHED, COPYAGAIN, CHECK and TAKEOVER */
+    /** @param reports runs the other subcommands of CLUSTER FOLLOW */
     public FollowCommands(
             boolean clustered, Following following, PlanChanges plans, FollowedCommand followed, Body<NodeCall> reports) {
         this.clustered = clustered;
@@ -80,7 +80,12 @@ public final class FollowCommands {
 
     /** The plan in the arguments of CLUSTER FOLLOW START or CHECK. */
     public static FollowPlan plan(NodeCall call) {
-        return new Words(call).plan();
+        return plan(call, 3, call.argc());
+    }
+
+    /** The plan in some arguments: an address and the options of START. */
+    public static FollowPlan plan(NodeCall call, int from, int end) {
+        return new Words(call, end).plan(from);
     }
 
     private static void answer(NodeCall call, Supplier<@Nullable String> task) {
@@ -110,36 +115,38 @@ public final class FollowCommands {
     private static final class Words {
 
         private final NodeCall call;
+        private final int end;
         private boolean tls;
         private String username = "";
         private String password = "";
         private int standaloneServer = -1;
         private final List<String> leaveOut = new ArrayList<>();
 
-        Words(NodeCall call) {
+        Words(NodeCall call, int end) {
             this.call = call;
+            this.end = end;
         }
 
-        FollowPlan plan() {
-            if (call.argc() < 5) {
+        FollowPlan plan(int from) {
+            if (end < from + 2) {
                 throw Errors.SYNTAX;
             }
-            String host = text(3);
-            int port = Arguments.integer32(call.request(), 4);
+            String host = text(from);
+            int port = Arguments.integer32(call.request(), from + 1);
             if (host.isEmpty() || port < 1 || port > PORT_MAX) {
                 throw Errors.err("Invalid address of the server to follow");
             }
-            int at = 5;
-            while (at < call.argc()) {
+            int at = from + 2;
+            while (at < end) {
                 at = option(at);
             }
             return new FollowPlan(
                     Phase.PREPARING, host, port, tls, username, password, standaloneServer, leaveOut,
-                    FollowPlan.copyNumberAt(call.nowMs()));
+                    FollowPlan.copyNumberAt(call.nowMs()), "");
         }
 
         private int option(int at) {
-            int left = call.argc() - at - 1;
+            int left = end - at - 1;
             if (call.is(at, "TLS")) {
                 tls = true;
                 return at + 1;
@@ -158,10 +165,10 @@ public final class FollowCommands {
                 return at + 2;
             }
             if (call.is(at, "LEAVEOUT") && left >= 1) {
-                for (int i = at + 1; i < call.argc(); i++) {
+                for (int i = at + 1; i < end; i++) {
                     leaveOut.add(text(i));
                 }
-                return call.argc();
+                return end;
             }
             throw Errors.SYNTAX;
         }

@@ -16,13 +16,17 @@ import org.jspecify.annotations.Nullable;
  * @param standaloneServer the standalone server inside the cluster that gets the copy; -1 for the databases of the cluster
  * @param leaveOut what is not copied, such as {@code type:TSDB-TYPE} or {@code command:ts.*}
  * @param firstCopyNumber the number of the first copy. A copy that has to begin again has the next number. Later plans have higher numbers
+ * @param pair the ID of the pair from whose {@link Site} this plan is derived; empty for the plan of a move-in
  */
 public record FollowPlan(
         Phase phase, String host, int port, boolean tls, String username, String password, int standaloneServer, List<String> leaveOut,
-        long firstCopyNumber) {
+        long firstCopyNumber, String pair) {
 
     /** The numbers of copies that begin in the same millisecond differ in these bits. */
     public static final int RUNNER_BITS = 12;
+
+    /** The name of the plan's entry in the shared document. */
+    static final String ENTRY = "source";
 
     private static final int WORDS_BEFORE_LEAVE_OUT = 8;
 
@@ -53,6 +57,11 @@ public record FollowPlan(
         return phase == Phase.FOLLOWING;
     }
 
+    /** Whether the upstream is the other site of a pair. */
+    public boolean isOfPair() {
+        return !pair.isEmpty();
+    }
+
     /** Whether clients may write again. */
     public boolean hasEnded() {
         return phase == Phase.ENDED || phase == Phase.STOPPED;
@@ -60,7 +69,7 @@ public record FollowPlan(
 
     FollowPlan in(Phase next) {
         boolean ends = next == Phase.ENDED || next == Phase.STOPPED;
-        return new FollowPlan(next, host, port, tls, username, ends ? "" : password, standaloneServer, leaveOut, firstCopyNumber);
+        return new FollowPlan(next, host, port, tls, username, ends ? "" : password, standaloneServer, leaveOut, firstCopyNumber, pair);
     }
 
     /** The plan as the shared document has it. */
@@ -81,7 +90,7 @@ public record FollowPlan(
             return new FollowPlan(
                     Phase.valueOf(words.get(0)), words.get(1), Integer.parseInt(words.get(2)), Boolean.parseBoolean(words.get(3)),
                     words.get(4), words.get(5), Integer.parseInt(words.get(6)),
-                    words.subList(WORDS_BEFORE_LEAVE_OUT, words.size()), Long.parseLong(words.get(7)));
+                    words.subList(WORDS_BEFORE_LEAVE_OUT, words.size()), Long.parseLong(words.get(7)), "");
         } catch (IllegalArgumentException _) {
             return null;
         }

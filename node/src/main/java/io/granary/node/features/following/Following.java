@@ -1,29 +1,50 @@
 package io.granary.node.features.following;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.condition.FollowedServer;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
+import io.granary.node.features.following.FollowPlan.Phase;
 import io.granary.node.log.NodeLog;
 import io.granary.node.shared.SharedFollowing;
 import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.Keyspace;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The plan that this node knows, and what follows from it for the clients of this node. */
+/** The plan or the {@link Site} that this node knows, and what follows from it for the clients of this node. */
 public final class Following implements AutoCloseable {
+
+    /** The error of a node whose cluster is no site of a pair. */
+    public static final CommandException NO_PAIR = Errors.err("This cluster belongs to no pair");
 
     private final SharedFollowing shared;
     private final Keyspace keyspace;
     private final NodeCondition condition;
     private final NodeLog log;
-    private volatile @Nullable FollowPlan plan;
     private final MarkerUpkeep upkeep;
+    private final List<Consumer<FollowPlan>> listeners = new CopyOnWriteArrayList<>();
+    /** Lets each change of the site start from the result of the last one. */
+    private final ReentrantLock changing = new ReentrantLock();
+    private volatile Known known = new Known(null, null, null);
     private volatile boolean closed;
-    private volatile Consumer<FollowPlan> listener = _ -> { };
+    /** The last confirmation, which may be for an epoch that this node does not have yet. A restart forgets it. */
+    @GuardedBy("this")
+    private @Nullable Confirmation confirmation;
+
+    private record Known(@Nullable FollowPlan plan, @Nullable Site site, @Nullable SiteState state) {}
+
+    private record Confirmation(String id, long epoch) {}
 
     public Following(SharedFollowing shared, Keyspace keyspace, NodeCondition condition, Faults faults, NodeLog log) {
         this.shared = shared;
@@ -36,18 +57,41 @@ public final class Following implements AutoCloseable {
 
     /** The latest plan, which may have ended; null if there was none. */
     public @Nullable FollowPlan plan() {
-        return plan;
+        return known.plan();
     }
 
     public @Nullable FollowPlan inForce() {
-        FollowPlan latest = plan;
+        FollowPlan latest = plan();
         return latest != null && latest.isInForce() ? latest : null;
     }
 
-    /** Sets the listener for changes of the plan. It is called on a thread that may wait. */
-    public void onChange(Consumer<FollowPlan> told) {
-        listener = told;
-        FollowPlan latest = plan;
+    /** Null if the cluster belongs to no pair. */
+    public @Nullable Site site() {
+        return known.site();
+    }
+
+    /** Null if the cluster belongs to no pair. */
+    public @Nullable SiteState state() {
+        return known.state();
+    }
+
+    /** @throws CommandException if the cluster belongs to no pair */
+    public Site requireSite() {
+        Site site = site();
+        if (site == null) {
+            throw NO_PAIR;
+        }
+        return site;
+    }
+
+    public SharedFollowing shared() {
+        return shared;
+    }
+
+    /** Adds a listener for changes of the plan, the epoch or the state. It is called on a thread that may wait, and must not change them. */
+    public synchronized void onChange(Consumer<FollowPlan> told) {
+        listeners.add(told);
+        FollowPlan latest = plan();
         if (latest != null) {
             told.accept(latest);
         }
@@ -68,40 +112,182 @@ public final class Following implements AutoCloseable {
         upkeep.close();
     }
 
-    private void apply(List<String> words) {
-        FollowPlan latest = FollowPlan.of(words);
+    // ---- changes. They apply here at once, and the document brings them to the other nodes. Not for an event loop
+
+    /** Agrees on another plan of a move-in. */
+    void agree(FollowPlan next) {
+        shared.set(Map.of(FollowPlan.ENTRY, next.words()));
+    }
+
+    /** Begins a pair with epoch 0, in place of any other one. For the present pair, only the address and the login change. */
+    public void pair(Pair pair, List<String> servers) {
+        change(site -> site != null && site.pair().id().equals(pair.id())
+                ? new Site(pair, site.epoch(), site.loss(), site.firstCopyNumber(), servers) : new Site(pair, 0, null, 0, servers));
+    }
+
+    /** Notes the nodes that the other site has now. */
+    public void learn(String id, List<String> servers) {
+        changeSite(id, site -> new Site(site.pair(), site.epoch(), site.loss(), site.firstCopyNumber(), servers));
+    }
+
+    /**
+     * Begins an epoch, or adds the loss to the present one. If the epoch belongs to this site, this node accepts writes.
+     *
+     * @throws CommandException if this node has another pair or a later epoch
+     */
+    public void enter(String id, long epoch, @Nullable Loss loss) {
+        changeSite(id, site -> {
+            requireNoLater(site, epoch);
+            confirm(id, epoch);
+            return site.epoch() < epoch ? new Site(site.pair(), epoch, loss, 0, site.servers())
+                    : new Site(site.pair(), epoch, site.loss() == null ? loss : site.loss(), site.firstCopyNumber(), site.servers());
+        });
+    }
+
+    /**
+     * Follows the other site in its epoch, unless this site does so already.
+     *
+     * @throws CommandException if this node has another pair or a later epoch, or the epoch belongs to this site
+     */
+    public void follow(String id, long epoch, long firstCopyNumber) {
+        changeSite(id, site -> {
+            requireNoLater(site, epoch);
+            if (site.isActiveIn(epoch)) {
+                throw Errors.err("This site is the active one in epoch " + epoch);
+            }
+            return site.epoch() == epoch && site.firstCopyNumber() != 0 ? site
+                    : new Site(site.pair(), epoch, site.epoch() == epoch ? site.loss() : null, firstCopyNumber, site.servers());
+        });
+    }
+
+    private static void requireNoLater(Site site, long epoch) {
+        if (site.epoch() > epoch) {
+            throw Errors.err("This site is in epoch " + site.epoch() + " already");
+        }
+    }
+
+    /** Ends a pair at this site, which then accepts writes. */
+    public void leave(String id) {
+        change(site -> site != null && site.pair().id().equals(id) ? null : site);
+    }
+
+    /** Notes that the other site has begun no epoch after this one. The confirmation also counts if this node hears of the epoch later. */
+    public synchronized void confirm(String id, long epoch) {
+        confirmation = new Confirmation(id, epoch);
+        apply(known.plan(), known.site());
+    }
+
+    private void changeSite(String id, UnaryOperator<Site> change) {
+        change(site -> {
+            if (site == null || !site.pair().id().equals(id)) {
+                throw site == null ? NO_PAIR : Errors.err("This cluster belongs to another pair");
+            }
+            return change.apply(site);
+        });
+    }
+
+    /** Writes only the entries that differ, so that a node with an old document takes nothing back. */
+    private void change(UnaryOperator<@Nullable Site> change) {
+        changing.lock();
+        try {
+            Map<String, List<String>> entries = shared.entries();
+            Site former = Site.of(entries);
+            Site next = change.apply(former);
+            Map<String, List<String>> changes = new HashMap<>();
+            entries.keySet().stream().filter(Site::isEntry).forEach(name -> changes.put(name, List.of()));
+            if (next != null) {
+                changes.putAll(next.entries());
+            } else if (former != null) {
+                changes.put(FollowPlan.ENTRY, former.planForOlderNodes().in(Phase.STOPPED).words());
+            }
+            changes.entrySet().removeIf(entry -> entry.getValue().equals(entries.get(entry.getKey())));
+            // also without changes: the caller relies on an entry that may have arrived a moment ago being saved and applied
+            shared.set(changes);
+        } finally {
+            changing.unlock();
+        }
+    }
+
+    // ---- the effect on clients
+
+    private void apply(Map<String, List<String>> entries) {
+        Site site = Site.of(entries);
+        apply(site == null ? FollowPlan.of(entries.getOrDefault(FollowPlan.ENTRY, List.of())) : site.plan(), site);
+    }
+
+    private synchronized void apply(@Nullable FollowPlan plan, @Nullable Site site) {
+        Known former = known;
+        Known next = new Known(plan, site, site == null ? null : stateOf(site));
+        if (next.equals(former)) {
+            return;
+        }
+        CommandException refusal = refusal(next);
+        int target = plan == null || site != null ? Keyspace.ALL_SERVERS : plan.standaloneServer();
         keyspace.lockAll();
         try {
-            condition.followed(latest == null || latest.hasEnded() ? null : new FollowedServer(latest.standaloneServer(), refusal(latest)));
-            if (latest == null || latest.hasEnded()) {
+            condition.followed(refusal == null ? null : new FollowedServer(target, refusal));
+            if (refusal == null) {
                 keyspace.noCopy();
             } else {
-                keyspace.copyTo(latest.standaloneServer());
+                keyspace.copyTo(target);
             }
-            plan = latest;
+            condition.paired(site != null);
+            known = next;
         } finally {
             keyspace.unlockAll();
         }
-        if (latest != null) {
-            String upstream = latest.host() + ":" + latest.port();
-            log.notice(switch (latest.phase()) {
-                case PREPARING -> "Preparing to follow " + upstream + ": clients may not write here from now on";
-                case FOLLOWING -> "Following " + upstream;
-                case DISCARDING -> "No longer following " + upstream + ": its keys are deleted";
-                case ENDED, STOPPED -> "No longer following " + upstream + ": clients may write here";
-            });
+        if (plan != null) {
+            String news = describe(next);
+            if (!news.equals(describe(former))) {
+                log.notice(news);
+            }
             upkeep.planned();
-            listener.accept(latest);
+            listeners.forEach(listener -> listener.accept(plan));
         }
     }
 
-    private static CommandException refusal(FollowPlan plan) {
-        return new CommandException("READONLY This " + (plan.standaloneServer() < 0 ? "cluster" : "server") + " follows "
-                + plan.host() + ":" + plan.port() + ". Write there until 'granary take-over' has ended");
+    @GuardedBy("this")
+    private SiteState stateOf(Site site) {
+        if (!site.isActive()) {
+            return site.firstCopyNumber() == 0 ? SiteState.CLOSED : SiteState.STANDBY;
+        }
+        Site former = known.site();
+        boolean stays = known.state() == SiteState.ACTIVE && former != null && former.isIn(site.pair().id(), site.epoch());
+        return stays || new Confirmation(site.pair().id(), site.epoch()).equals(confirmation) ? SiteState.ACTIVE : SiteState.UNCONFIRMED;
     }
 
-    /** Agrees on another plan. Not for an event loop. */
-    void agree(FollowPlan next) {
-        shared.set(next.words());
+    /** The error for clients that write; null if they may. */
+    private static @Nullable CommandException refusal(Known known) {
+        FollowPlan plan = known.plan();
+        if (plan == null) {
+            return null;
+        }
+        String other = plan.host() + ":" + plan.port();
+        return switch (known.state()) {
+            case null -> plan.hasEnded() ? null : new CommandException("READONLY This " + (plan.standaloneServer() < 0 ? "cluster" : "server")
+                    + " follows " + other + ". Write there until 'granary take-over' has ended");
+            case ACTIVE -> null;
+            case UNCONFIRMED -> new CommandException("CLUSTERDOWN This site has restarted, and does not know yet whether " + other + " has taken over");
+            case STANDBY -> new CommandException("READONLY This site is a standby. Write to " + other);
+            case CLOSED -> new CommandException("READONLY This site is closed. Write to " + other);
+        };
+    }
+
+    private static String describe(Known known) {
+        FollowPlan plan = known.plan();
+        Site site = known.site();
+        if (plan == null) {
+            return "";
+        }
+        String other = plan.host() + ":" + plan.port();
+        if (site != null) {
+            return "This site is " + Objects.requireNonNull(known.state()).text() + " in epoch " + site.epoch() + " of its pair with " + other;
+        }
+        return switch (plan.phase()) {
+            case PREPARING -> "Preparing to follow " + other + ": clients may not write here from now on";
+            case FOLLOWING -> "Following " + other;
+            case DISCARDING -> "No longer following " + other + ": its keys are deleted";
+            case ENDED, STOPPED -> "No longer following " + other + ": clients may write here";
+        };
     }
 }

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Begins to follow a server when all nodes of the cluster can do so, and ends that. Not for an event loop. */
@@ -49,6 +50,7 @@ public final class PlanChanges {
 
     /** Puts a plan in force. Returns an error, or null. */
     @Nullable String start(FollowPlan plan) {
+        requireNoPair();
         FollowPlan present = following.inForce();
         if (present != null) {
             return "ERR This cluster follows " + present.host() + ":" + present.port() + " already";
@@ -76,6 +78,30 @@ public final class PlanChanges {
      */
     public boolean end(FollowPlan plan) {
         requireNotStopped(plan);
+        return atAllNodes(() -> {
+            requireNotStopped(plan);
+            end(Phase.ENDED);
+        }, "CLUSTER", "FOLLOW", "END");
+    }
+
+    /**
+     * Begins an epoch at all nodes of this site, in the order of {@link #end(FollowPlan)} and for the same reason.
+     *
+     * @return false if no other owner has answered, so that this node has not begun the epoch
+     * @throws CommandException as {@link Following#enter}
+     */
+    public boolean enter(String id, long epoch, @Nullable Loss loss) {
+        return atAllNodes(() -> following.enter(id, epoch, loss), epochRequest(id, epoch, loss));
+    }
+
+    /** The request that lets a node {@linkplain Following#enter enter} an epoch. */
+    public static String[] epochRequest(String id, long epoch, @Nullable Loss loss) {
+        return Stream.concat(Stream.of("CLUSTER", "FOLLOW", "EPOCH", id, Long.toString(epoch)), Stream.ofNullable(loss).map(Loss::text))
+                .toArray(String[]::new);
+    }
+
+    /** Sends a request to all other nodes, and does the same here as soon as another owner of slots has agreed. */
+    private boolean atAllNodes(Runnable here, String... request) {
         ClusterView cluster = view.get();
         long lateNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(END_MS);
         List<NodeView> others = cluster.nodes().stream().filter(node -> !node.id().equals(cluster.myself().id())).toList();
@@ -84,15 +110,14 @@ public final class PlanChanges {
             known.complete(true);
         }
         List<Thread> threads = others.stream().map(node -> Thread.startVirtualThread(() -> {
-            if (endAt(node, lateNanos) && !cluster.ownedBy(node).isEmpty()) {
+            if (orderAt(node, lateNanos, request) && !cluster.ownedBy(node).isEmpty()) {
                 known.complete(true);
             }
         })).toList();
         if (!known.completeOnTimeout(false, END_MS, TimeUnit.MILLISECONDS).join()) {
             return false;
         }
-        requireNotStopped(plan);
-        end(Phase.ENDED);
+        here.run();
         try {
             for (Thread thread : threads) {
                 thread.join(END_MS);
@@ -111,16 +136,16 @@ public final class PlanChanges {
         }
     }
 
-    private boolean endAt(NodeView node, long lateNanos) {
+    private boolean orderAt(NodeView node, long lateNanos, String... request) {
         try (NodeConnection connection = nodes.open(node)) {
             // the connection may have waited for the end of a partition
             if (clock.nanos() - lateNanos >= 0) {
                 return false;
             }
-            connection.order(END_MS, "CLUSTER", "FOLLOW", "END");
+            connection.order(END_MS, request);
             return true;
         } catch (NodeConnection.Refusal refusal) {
-            log.warning(node.address() + " refuses to end the following: " + refusal.text());
+            log.warning(node.address() + " refuses to take over: " + refusal.text());
             return false;
         } catch (IOException _) {
             // it has failed, or will ask another node for the document
@@ -130,6 +155,12 @@ public final class PlanChanges {
 
     /** Ends the plan at this node, unless it has ended. */
     void end(Phase phase) {
+        Site site = following.site();
+        if (site != null && phase == Phase.STOPPED) {
+            following.leave(site.pair().id());
+            return;
+        }
+        requireNoPair();
         FollowPlan plan = following.plan();
         if (plan == null) {
             throw FollowedCommand.NO_PLAN;
@@ -145,6 +176,7 @@ public final class PlanChanges {
 
     /** Deletes the copy. Clients may write when it is gone. Returns an error, or null. */
     @Nullable String discard(FollowPlan plan) {
+        requireNoPair();
         following.agree(plan.in(Phase.DISCARDING));
         String problem;
         do {
@@ -155,6 +187,18 @@ public final class PlanChanges {
             following.agree(plan.in(Phase.STOPPED));
         }
         return problem;
+    }
+
+    private void requireNoPair() {
+        Site site = following.site();
+        if (site != null) {
+            throw Errors.err("This cluster forms a pair with " + site.pair().other() + ". 'granary following --stop' ends the pair");
+        }
+    }
+
+    /** Asks all nodes whether they have no keys, also in standalone servers. Returns the first error, or null. */
+    public @Nullable String problemOfKeys() {
+        return problem("CHECK", "-1");
     }
 
     /** Whether no other operator has ended the plan, and this node has not stopped. */

@@ -9,8 +9,12 @@ import io.granary.node.features.following.PlanChanges;
 import io.granary.node.info.InfoSection;
 import io.granary.node.problem.ProblemReport;
 import io.granary.persistence.disk.Disk;
+import io.granary.slots.command.Body;
 import io.granary.slots.command.Command;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 
 /** Following as a part of a node. It connects the plan, the runner and the commands. Without a cluster, it only has the commands. */
 public final class FollowingFeature implements NodeFeature {
@@ -19,17 +23,22 @@ public final class FollowingFeature implements NodeFeature {
     private final Following following;
     private final LinkServices services;
     private final Runner runner;
+    private final SiteWatch watch;
     private final FollowCommands commands;
     private final FollowingSection section;
 
-    public FollowingFeature(boolean clustered, Following following, FollowedCommand followed, LinkServices services, Disk disk) {
+    public FollowingFeature(boolean clustered, FollowedCommand followed, LinkServices services, Disk disk) {
         this.clustered = clustered;
-        this.following = following;
         this.services = services;
+        following = services.following();
         PlanChanges plans = new PlanChanges(following, services.view(), services.nodes(), services.clock(), services.log());
         runner = new Runner(services, disk, services.configuration().directory().resolve("following"), following::inForce, plans::end);
-        commands = new FollowCommands(clustered, following, plans, followed, new LinkReports(following::plan, runner, services)::run);
-        section = new FollowingSection(following::inForce, runner);
+        watch = new SiteWatch(services, () -> 0);
+        Map<String, Body<NodeCall>> subcommands = new HashMap<>(new PairCommands(services, plans, watch).subcommands());
+        Body<NodeCall> reports = new LinkReports(runner, watch, services)::run;
+        commands = new FollowCommands(clustered, following, plans, followed,
+                call -> subcommands.getOrDefault(call.request().toText(2).toUpperCase(Locale.ROOT), reports).run(call));
+        section = new FollowingSection(following, runner, watch);
     }
 
     @Override
@@ -52,11 +61,13 @@ public final class FollowingFeature implements NodeFeature {
         if (clustered) {
             following.start(services.commands());
             following.onChange(runner::planned);
+            following.onChange(_ -> watch.changed());
         }
     }
 
     @Override
     public void stop() {
+        watch.close();
         runner.close();
         following.close();
     }

@@ -1,6 +1,9 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.Following;
+import io.granary.node.features.following.Site;
+import io.granary.node.features.following.SiteState;
 import io.granary.node.info.InfoSection;
 import io.granary.node.info.InfoWriter;
 import io.granary.node.problem.Effect;
@@ -9,20 +12,24 @@ import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** {@code # Following}: whether the changes of the upstream arrive. Only the runner shows it. The metrics and the tools read it. */
+/**
+ * {@code # Following}: on each node of a pair its state, and on the runner whether the changes of the upstream arrive. The metrics and the
+ * tools read it.
+ */
 final class FollowingSection implements InfoSection {
 
     /** An upstream that is silent has no other sign until {@code repl-timeout} has passed. */
     private static final long LAG_MS_MAX = 10_000;
 
-    private final Supplier<@Nullable FollowPlan> inForce;
+    private final Following following;
     private final Runner runner;
+    private final SiteWatch watch;
 
-    FollowingSection(Supplier<@Nullable FollowPlan> inForce, Runner runner) {
-        this.inForce = inForce;
+    FollowingSection(Following following, Runner runner, SiteWatch watch) {
+        this.following = following;
+        this.watch = watch;
         this.runner = runner;
     }
 
@@ -33,7 +40,7 @@ final class FollowingSection implements InfoSection {
 
     @Override
     public boolean shownByDefault() {
-        return runner.runs(inForce.get());
+        return following.site() != null || runner.runs(following.inForce());
     }
 
     @Override
@@ -43,7 +50,13 @@ final class FollowingSection implements InfoSection {
 
     @Override
     public void write(InfoWriter out) {
-        FollowPlan plan = inForce.get();
+        SiteState state = following.state();
+        Site site = following.site();
+        if (site != null && state != null) {
+            out.field("site_pair", site.pair().id()).field("site_state", state.text()).field("site_epoch", site.epoch())
+                    .field("site_other", site.pair().other());
+        }
+        FollowPlan plan = following.inForce();
         if (plan == null || !runner.runs(plan)) {
             return;
         }
@@ -54,11 +67,14 @@ final class FollowingSection implements InfoSection {
                 .field("following_up", problem == null)
                 .field("following_lag_ms", lagIsKnown ? links.stream().mapToLong(LinkStatus::lagMs).max().orElse(Lag.UNKNOWN) : Lag.UNKNOWN)
                 .field("following_problem", problem == null ? "" : problem.replaceAll("[\r\n]", " "));
+        if (plan.isOfPair()) {
+            out.field("following_complete_up_to_ms", watch.completeUpToMs());
+        }
     }
 
     /** Reports a following that stands still. */
     void report(ProblemReport report) {
-        FollowPlan plan = inForce.get();
+        FollowPlan plan = following.inForce();
         String problem = plan == null || !runner.runs(plan) ? null : problemOfRunner(runner.links().stream().map(Link::status).toList());
         if (plan != null && problem != null) {
             String source = plan.host() + ":" + plan.port();

@@ -30,6 +30,14 @@ final class Json {
         return this;
     }
 
+    Json putObject(String name, @Nullable Json object) {
+        if (object != null) {
+            name(name);
+            out.append(object);
+        }
+        return this;
+    }
+
     /** Adds an array of objects. */
     Json put(String name, List<String> objects) {
         name(name);

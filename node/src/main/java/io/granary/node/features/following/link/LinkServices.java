@@ -3,16 +3,21 @@ package io.granary.node.features.following.link;
 import io.granary.gossip.ClusterView;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.BackgroundCommands;
+import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
+import io.granary.node.features.following.Following;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnector;
+import io.granary.node.replication.ReplicationLog;
 import io.granary.node.replication.replicas.Acknowledgements;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
@@ -20,10 +25,26 @@ import java.util.function.Supplier;
  *
  * @param commands makes what changes keys of this node, for one thread
  * @param acknowledgements those of the replicas of this node
+ * @param history the replication log of this node
  */
 public record LinkServices(
         Supplier<ClusterView> view, Supplier<CommandTable<NodeCall>> table, Supplier<BackgroundCommands> commands,
-        Acknowledgements acknowledgements, NodeConnector nodes, Supplier<ByteBufAllocator> allocator, Configuration configuration, Clock clock, Faults faults, NodeLog log) {
+        Acknowledgements acknowledgements, NodeConnector nodes, Supplier<ByteBufAllocator> allocator, Configuration configuration, Clock clock, Faults faults, NodeLog log,
+        Following following, ReplicationLog history, Supplier<DispatchServices> dispatch) {
+
+    private static final int LEASE_MS = 250;
+    private static final int LEASE_POLL_MS = 2;
+
+    /** Whether this node surely is a primary. A lease that rests returns after one round trip, so this waits a moment. */
+    boolean awaitLease() {
+        for (int waitedMs = 0; waitedMs < LEASE_MS && view.get().myself().isPrimary(); waitedMs += LEASE_POLL_MS) {
+            if (dispatch.get().lease().request()) {
+                return true;
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LEASE_POLL_MS));
+        }
+        return false;
+    }
 
     /** How many databases a target has. */
     int databases(Target target) {

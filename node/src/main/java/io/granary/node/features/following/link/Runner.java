@@ -1,9 +1,11 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.Site;
 import io.granary.node.features.following.link.StoredLink.State;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.persistence.disk.Disk;
+import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -113,12 +115,14 @@ public final class Runner implements AutoCloseable {
         UpstreamTopology present = topology;
         if (present == null || !latest.equals(followed)) {
             keepOnly(Set.of());
-            reasonToWait = recovery.reasonToWait(latest);
+            reasonToWait = latest.isOfPair() ? null : recovery.reasonToWait(latest);
             if (reasonToWait != null) {
                 return;
             }
             State earlier = storedUpstream(latest);
             present = new UpstreamTopology(latest, services, storedServers(latest, earlier));
+            Site site = services.following().site();
+            present.learn(Server.parse(site == null ? "" : String.join(" ", site.servers())));
             lostShards = new LostShards(earlier == null ? List.of() : UpstreamShard.parse(earlier.slots()));
             upstreamStored = earlier;
             shardLinks = new ShardLinks(storedShards(latest));
@@ -154,7 +158,9 @@ public final class Runner implements AutoCloseable {
         }
         if (ticks) {
             storeUpstream(latest, present.known());
-            recovery.poll(latest, links.values().stream().map(Link::servers).toList());
+            if (!latest.isOfPair()) {
+                recovery.poll(latest, links.values().stream().map(Link::servers).toList());
+            }
         }
     }
 
@@ -251,6 +257,9 @@ public final class Runner implements AutoCloseable {
         List<Link> all = List.copyOf(links.values());
         if (latest == null || !latest.isInForce() || all.isEmpty() || !isSettled()) {
             throw new IOException("this node does not follow all primaries of the source at this moment");
+        }
+        if (latest.isOfPair()) {
+            throw Errors.err("The sites of a pair cannot swap their roles yet");
         }
         return takeOver.run(latest, all, writersStopped);
     }

@@ -2,6 +2,7 @@ package io.granary.node.features.following.link;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.Site;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
 import io.granary.resp.RequestEncoder;
@@ -170,7 +171,7 @@ final class UpstreamServers {
                 continue;
             }
             try {
-                Map<String, String> facts = ask(server, "replication");
+                Map<String, String> facts = plan.isOfPair() ? askOfPair(server) : ask(server, "replication");
                 Server primary = Server.of(facts.get("master_host"), facts.get("master_port"));
                 if (!"master".equals(facts.get("role"))) {
                     reasons.add(server + " is a replica");
@@ -230,6 +231,26 @@ final class UpstreamServers {
                     .mapToLong(found -> Long.parseLong(found.group(1))).sum();
         } catch (IOException _) {
             return -1;
+        }
+    }
+
+    private Map<String, String> askOfPair(Server server) throws IOException {
+        try (NodeConnection connection = open(server, plan, services)) {
+            Map<String, String> facts = facts(connection.order(ANSWER_MS, "INFO", "replication", "following"));
+            requireActiveSite(facts, services);
+            return facts;
+        }
+    }
+
+    /** Fails unless INFO comes from the site that this one follows. During a planned switch, that site has the next epoch already. */
+    static void requireActiveSite(Map<String, String> facts, LinkServices services) throws IOException {
+        Site site = services.following().site();
+        if (site == null || !site.pair().id().equals(facts.get("site_pair"))) {
+            throw new IOException("it does not belong to this pair");
+        }
+        String epoch = facts.get("site_epoch");
+        if (!Long.toString(site.epoch()).equals(epoch) && !Long.toString(site.epoch() + 1).equals(epoch)) {
+            throw new IOException("it is in epoch " + epoch + ", and this site in epoch " + site.epoch());
         }
     }
 

@@ -133,7 +133,9 @@ final class UpstreamTopology {
     private Members ask(Server server) throws IOException {
         try (NodeConnection connection = services.nodes().openServer(
                 server.address(), plan.tls(), new Login(plan.username(), plan.password()))) {
-            if (!connection.order(ANSWER_MS, "INFO", "cluster").contains("cluster_enabled:1")) {
+            if (plan.isOfPair()) {
+                UpstreamServers.requireActiveSite(UpstreamServers.facts(connection.order(ANSWER_MS, "INFO", "following")), services);
+            } else if (!connection.order(ANSWER_MS, "INFO", "cluster").contains("cluster_enabled:1")) {
                 // this may be a replica: the link finds the primary
                 return new Members(List.of(UpstreamShard.only(known())), Set.of(), Set.of());
             }

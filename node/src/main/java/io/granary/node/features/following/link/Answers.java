@@ -1,0 +1,106 @@
+package io.granary.node.features.following.link;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeView;
+import io.granary.node.client.BlockedClient;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.network.NodeConnection;
+import io.granary.resp.Frame;
+import io.granary.resp.ReplyWriter;
+import io.granary.resp.RequestEncoder;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Errors;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Answers a subcommand of CLUSTER FOLLOW from another thread, or lets the runner answer it. A last word HERE forbids the latter. */
+final class Answers {
+
+    static final Frame OK = new Frame.SimpleString("OK");
+
+    private static final String HERE = "HERE";
+
+    private final LinkServices services;
+
+    /** What takes so long that the client has to wait for it. The client gets an IOException as TRYAGAIN. */
+    interface Task {
+        Frame run() throws IOException;
+    }
+
+    Answers(LinkServices services) {
+        this.services = services;
+    }
+
+    static boolean isHere(NodeCall call) {
+        return call.is(call.argc() - 1, HERE);
+    }
+
+    /** The number of arguments without HERE. */
+    static int words(NodeCall call) {
+        return isHere(call) ? call.argc() - 1 : call.argc();
+    }
+
+    /** The arguments from a position on, without HERE. */
+    static List<String> texts(NodeCall call, int from) {
+        return IntStream.range(from, words(call)).mapToObj(call.request()::toText).toList();
+    }
+
+    /** The other node that owns a home slot; null if this node has to answer. */
+    @Nullable NodeView otherRunner(NodeCall call, int standaloneServer) {
+        ClusterView view = services.view().get();
+        NodeView owner = view.owner(Target.home(standaloneServer));
+        return isHere(call) || owner == null || owner.id().equals(view.myself().id()) ? null : owner;
+    }
+
+    /** Runs a task at the runner of a site, which may be this node. */
+    void atRunner(NodeCall call, int answerMs, Task task) {
+        NodeView other = otherRunner(call, -1);
+        List<String> words = texts(call, 2);
+        defer(call, answerMs, other == null ? task : () -> ask(other, answerMs, words));
+    }
+
+    Frame ask(NodeView runner, int answerMs, List<String> words) throws IOException {
+        try (NodeConnection connection = services.nodes().open(runner)) {
+            List<String> request = new ArrayList<>(List.of("CLUSTER", "FOLLOW"));
+            request.addAll(words);
+            request.add(HERE);
+            return connection.ask(answerMs, RequestEncoder.encode(request.toArray(String[]::new)));
+        } catch (IOException failure) {
+            throw new IOException("The node that follows the source does not answer: " + failure.getMessage(), failure);
+        }
+    }
+
+    /** Runs a task on a virtual thread of this node. */
+    void defer(NodeCall call, int answerMs, Task task) {
+        if (call.inTransaction()) {
+            throw Errors.err("Command not allowed inside a transaction");
+        }
+        BlockedClient client = call.session().suspension().block(
+                2L * answerMs, reply -> reply.error("TRYAGAIN The node that follows the source does not answer"));
+        Thread.ofVirtual().name("follow-answer").start(() -> {
+            try {
+                Frame answer = task.run();
+                client.answer(reply -> pass(answer, reply));
+            } catch (CommandException refusal) {
+                client.answer(reply -> reply.error(refusal.text()));
+            } catch (IOException failure) {
+                client.answer(reply -> reply.error("TRYAGAIN " + failure.getMessage()));
+            } catch (RuntimeException | Error fault) {
+                services.faults().report("CLUSTER FOLLOW", fault);
+                client.answer(reply -> reply.error("ERR An internal fault; see the log of this node"));
+            }
+        });
+    }
+
+    private static void pass(Frame answer, ReplyWriter reply) {
+        switch (answer) {
+            case Frame.Bulk document -> reply.bulk(document.bytes());
+            case Frame.IntegerFrame(long number) -> reply.integer(number);
+            case Frame.SimpleString _ -> reply.ok();
+            default -> reply.error(answer.text());
+        }
+    }
+}

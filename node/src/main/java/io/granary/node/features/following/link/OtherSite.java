@@ -1,0 +1,60 @@
+package io.granary.node.features.following.link;
+
+import io.granary.node.features.following.Pair;
+import io.granary.node.features.following.link.UpstreamServers.Server;
+import io.granary.node.network.NodeConnection;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Connections to the nodes of the other site. They stay open, because a new one with TLS and a login takes four round trips. */
+final class OtherSite implements AutoCloseable {
+
+    private static final int ANSWER_MS = 3000;
+
+    private final Pair pair;
+    private final LinkServices services;
+    private final Map<Server, NodeConnection> idle = new ConcurrentHashMap<>();
+    private volatile boolean closed;
+
+    OtherSite(Pair pair, LinkServices services) {
+        this.pair = pair;
+        this.services = services;
+    }
+
+    Pair pair() {
+        return pair;
+    }
+
+    /** Sends a request to a node, and returns the text of its reply. From any thread that may wait. */
+    String order(Server server, String... words) throws IOException {
+        NodeConnection kept = idle.remove(server);
+        NodeConnection connection = kept != null && kept.isOpen() ? kept : SiteReport.open(server, pair, services);
+        try {
+            String answer = connection.order(ANSWER_MS, words);
+            if (idle.putIfAbsent(server, connection) != null || closed) {
+                connection.close();
+            }
+            return answer;
+        } catch (IOException failure) {
+            connection.close();
+            throw failure;
+        }
+    }
+
+    /** Closes the connections to other nodes than these. */
+    void keepOnly(Collection<Server> servers) {
+        idle.forEach((server, connection) -> {
+            if (!servers.contains(server) && idle.remove(server, connection)) {
+                connection.close();
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        idle.values().forEach(NodeConnection::close);
+    }
+}
