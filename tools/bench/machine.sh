@@ -35,8 +35,8 @@ java_bench() {
     # The sources use JSpecify's @Nullable, which the distribution does not ship.
     echo 'package org.jspecify.annotations; import java.lang.annotation.*; @Target(ElementType.TYPE_USE) public @interface Nullable {}' \
         >"$classes/Nullable.java"
-    "$jdk/bin/javac" -proc:none -cp "$path" -sourcepath "$root/tools/src/test/java" -d "$classes" "$classes/Nullable.java" \
-        "$root/tools/src/test/java/io/granary/tools/trial/$class.java"
+    "$jdk/bin/javac" -proc:none -cp "$path" -sourcepath "$root/tools/src/test/java:$root/node/src/test/java" -d "$classes" \
+        "$classes/Nullable.java" "$root/tools/src/test/java/io/granary/tools/trial/$class.java"
     # The load shares the cores with the nodes, so the JVM only uses its fast compiler for it.
     # shellcheck disable=SC2086
     exec ${FIRST:-} "$jdk/bin/java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx"$heap" \

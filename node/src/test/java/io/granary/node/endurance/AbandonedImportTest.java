@@ -21,7 +21,7 @@ class AbandonedImportTest {
             writers.burst(2);
             cluster.moveUntil(cluster.p2, "-> failover-paused");
 
-            cluster.p1.fail(false);
+            cluster.p1.kill(false);
             cluster.p1.start();
 
             cluster.await("the slot has moved", () -> cluster.movesTo(cluster.p2));
@@ -51,7 +51,7 @@ class AbandonedImportTest {
             cluster.awaitCountedReplicas();
             assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");
             cluster.moveUntil(cluster.p2, "-> waiting-to-pause");
-            cluster.p1.fail(true);
+            cluster.p1.kill(true);
             cluster.awaitAbsenceOf(List.of(cluster.p1));
 
             int index = Simulation.lines().size();
@@ -112,7 +112,7 @@ class AbandonedImportTest {
             cluster.awaitCountedReplicas();
             assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");
             cluster.moveUntil(cluster.p2, "-> waiting-to-pause");
-            cluster.p1.fail(true);
+            cluster.p1.kill(true);
             int index = Simulation.lines().size();
             assertThat(cluster.p2.ask("BGREWRITEAOF")).contains("started");
             DurableCluster.awaitLogged("Background AOF rewrite finished", index);
@@ -121,7 +121,7 @@ class AbandonedImportTest {
             Pause.ms(10);
             assertThat(cluster.p2.ask("CLUSTER", "MIGRATION", "CANCEL", "ALL")).isEqualTo("1");
             cluster.await("P2 has forgotten the import", () -> cluster.p2.view().handOvers().none());
-            cluster.p2.fail(true);
+            cluster.p2.kill(true);
 
             cluster.startAllBut(List.of());
             cluster.await("the key is removed", () -> keysOfSlot(cluster.p2).equals("0"));
@@ -137,13 +137,13 @@ class AbandonedImportTest {
             cluster.awaitCountedReplicas();
             assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");
             cluster.moveUntil(cluster.p2, "-> waiting-to-pause");
-            cluster.p1.fail(true);
+            cluster.p1.kill(true);
 
             int index = Simulation.lines().size();
             assertThat(cluster.p2.accepts("DEBUG", "CHANGE-REPL-ID")).isTrue();
             assertThat(cluster.p2.ask("CLIENT", "KILL", "TYPE", "replica")).isEqualTo("1");
             DurableCluster.awaitLogged("REPLICA sync: Finished with success", index);
-            cluster.p2.fail(true);
+            cluster.p2.kill(true);
             cluster.await("R2 has the key", () -> keysOfSlot(replica).equals("1"));
             assertThat(replica.ask("DBSIZE")).isEqualTo("0");
 
@@ -206,7 +206,7 @@ class AbandonedImportTest {
             cluster.p1.disk().syncMs(1000);
             Pause.ms(200);
 
-            cluster.p1.fail(true);
+            cluster.p1.kill(true);
             cluster.p1.start();
 
             cluster.await("the slot has moved", () -> cluster.movesTo(cluster.p2));

@@ -7,8 +7,9 @@ import io.granary.node.Surroundings;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
-import io.granary.node.process.StartFailure;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.JvmServer;
+import io.granary.node.trial.TrialDisk;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -36,8 +37,8 @@ class ChangesWithoutClientsTest {
 
     /** An operator sees the end of an undo, and repeats it no more. */
     @Simulated
-    void keysThatAnUndoHasBroughtBackOutliveACrash(@TempDir Path folder) throws IOException, StartFailure {
-        try (KillableNode node = new KillableNode(folder, List.of("--appendonly", "yes"))) {
+    void keysThatAnUndoHasBroughtBackOutliveACrash(@TempDir Path folder) throws IOException {
+        try (JvmServer node = new JvmServer(folder, List.of("--appendonly", "yes"))) {
             node.start();
             try (Connection client = node.connect()) {
                 client.ask("EVAL", FILL, "1", "key:");
@@ -66,8 +67,8 @@ class ChangesWithoutClientsTest {
 
     /** The other server has the key now, and may change it. */
     @Simulated
-    void aKeyThatHasLeftWithMigrateDoesNotComeBackWithACrash(@TempDir Path folder, @TempDir Path other) throws IOException, StartFailure {
-        try (KillableNode node = new KillableNode(folder, List.of("--appendonly", "yes")); KillableNode target = new KillableNode(other, List.of())) {
+    void aKeyThatHasLeftWithMigrateDoesNotComeBackWithACrash(@TempDir Path folder, @TempDir Path other) throws IOException {
+        try (JvmServer node = new JvmServer(folder, List.of("--appendonly", "yes")); JvmServer target = new JvmServer(other, List.of())) {
             node.start();
             target.start();
             try (Connection client = node.connect()) {

@@ -107,7 +107,7 @@ class ClusterProblemsTest {
 
     @Simulated
     void aLostShardStopsAllSlotsUnlessCoverageMayBePartial() {
-        cluster.p2.fail(false);
+        cluster.p2.kill(false);
         Reported failed = awaitProblem(primary, ProblemCode.SHARD_FAILED, NO_SERVICE);
         assertThat(failed.nodes()).containsExactly(address(cluster.p2));
         assertThat(failed.slots()).isEqualTo("0-10921");
@@ -140,7 +140,7 @@ class ClusterProblemsTest {
         assertThat(election.cause()).contains("I was not in step with my master", "CLUSTER FAILOVER FORCE");
         awaitProblem(replica, ProblemCode.REPLICA_LINK, AT_RISK);
 
-        replica.fail(true);
+        replica.kill(true);
         primary.start();
         assertThat(awaitProblem(primary, ProblemCode.AWAITS_REPLICA, NO_SERVICE).nodes()).containsExactly(address(replica));
         replica.start();

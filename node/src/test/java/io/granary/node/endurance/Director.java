@@ -4,6 +4,7 @@ import static io.granary.node.endurance.PlayCluster.ask;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.Machine;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.ThreadLocalRandom;
@@ -103,11 +104,11 @@ final class Director {
         switch (step.kind()) {
             case KILL, POWER_LOSS, FULL_DISK, SLOW_DISK -> disturb(port, step.kind());
             case BLACKOUT -> cluster.forAllMembers(each -> restart(each, true));
-            case RESET -> simulated().reset(port);
-            case SLOW_LINK -> simulated().slowFor(port, faultMs(nodeTimeoutMs / 2), random(SLOW_LINK_MS_MAX));
-            case LOSSY_LINK -> simulated().losePacketsFor(port, random(2 * nodeTimeoutMs), LOST_SHARE);
-            case SLOW_THREADS -> simulated().slowThreadsFor(port, random(nodeTimeoutMs));
-            case NO_NEW_CONNECTIONS -> simulated().dropHandshakesFor(port, random(2 * nodeTimeoutMs));
+            case RESET -> cluster.machines().reset(port);
+            case SLOW_LINK -> cluster.machines().slowFor(port, faultMs(nodeTimeoutMs / 2), random(SLOW_LINK_MS_MAX));
+            case LOSSY_LINK -> cluster.machines().losePacketsFor(port, random(2 * nodeTimeoutMs), LOST_SHARE);
+            case SLOW_THREADS -> cluster.machines().slowThreadsFor(port, random(nodeTimeoutMs));
+            case NO_NEW_CONNECTIONS -> cluster.machines().dropHandshakesFor(port, random(2 * nodeTimeoutMs));
             case TURN_OFF -> ask(port, "CONFIG", "SET", "appendonly", "no");
             case TURN_ON -> ask(port, "CONFIG", "SET", "appendonly", "yes");
             case SHORT_SILENCE -> silences.during(port, step.silence(), () -> Pause.ms(random(nodeTimeoutMs / 2)));
@@ -175,8 +176,8 @@ final class Director {
     }
 
     private void disturb(int port, Step.Kind kind) {
-        if (cluster.released(port) != null) {
-            restartReleased(cluster.released(port));
+        if (cluster.runsLastRelease(port)) {
+            restartReleased(cluster.machines().at(port));
         } else if (kind == Step.Kind.FULL_DISK) {
             cluster.disk(port).fullFor(faultMs(FAULT_MS));
         } else if (kind == Step.Kind.SLOW_DISK) {
@@ -202,7 +203,7 @@ final class Director {
     }
 
     /** This replaces all faults of its disk, which is that of this machine. */
-    private void restartReleased(ReleasedNode released) {
+    private void restartReleased(Machine released) {
         synchronized (released) {
             if (!cluster.isOver()) {
                 released.kill();
@@ -210,10 +211,6 @@ final class Director {
                 released.start();
             }
         }
-    }
-
-    private SimulatedMachines simulated() {
-        return (SimulatedMachines) cluster.machines();
     }
 
     /** How long a fault lasts. In a simulation, time is cheap, so some faults outlast the node timeout. */

@@ -181,7 +181,7 @@ final class DurableCluster implements AutoCloseable {
 
     /** Ends nodes at the same instant. */
     static void fail(List<DurableNode> nodes, boolean withoutPower) {
-        sideBySide(nodes, node -> node.fail(withoutPower));
+        sideBySide(nodes, node -> node.kill(withoutPower));
     }
 
     /** Starts the nodes that are down, at almost the same time. */

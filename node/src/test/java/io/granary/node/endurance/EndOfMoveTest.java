@@ -10,6 +10,7 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.TrialDisk;
 import io.granary.slots.kit.Connection;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;

@@ -9,13 +9,11 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.Machines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 
@@ -28,8 +26,7 @@ class HandedOverKeysTest {
     /** Longer than a node waits before it saves slots that have arrived. */
     private static final int SAVE_MS = 10_000;
 
-    private final SimulatedMachines machines = new SimulatedMachines();
-    private final Map<Integer, TrialDisk> disks = new TreeMap<>();
+    private final Machines machines = new Machines();
     private EmbeddedCluster cluster;
     private EmbeddedNode source;
     private EmbeddedNode target;
@@ -93,7 +90,7 @@ class HandedOverKeysTest {
         for (EmbeddedNode node : List.of(replica, target)) {
             assertThat(ask(node, "INFO", "persistence")).containsPattern("rdb_saves:1\\b");
         }
-        machines.kill(replica, disks.get(replica.port()), true);
+        machines.of(replica).kill(true);
         restart(target);
         assertThat(ask(target, "DBSIZE")).isEqualTo("1");
     }
@@ -115,11 +112,10 @@ class HandedOverKeysTest {
         assertThat(ask(replica, "SAVE")).isEqualTo("OK");
         move(source, target);
         Pause.ms(SETTLE_MS);
-        machines.kill(replica, disks.get(replica.port()), true);
+        machines.of(replica).kill(true);
         bringKeyBack();
         assertThat(ask(source, "DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
-        disks.get(replica.port()).turnOn();
-        machines.start(replica);
+        machines.of(replica).start();
         assertThatKeyStaysAfterPromotion(replica);
     }
 
@@ -128,7 +124,7 @@ class HandedOverKeysTest {
         EmbeddedNode replica = startWithReplica();
         move(source, target);
         Pause.ms(SETTLE_MS);
-        machines.pause(replica, () -> {
+        machines.of(replica).pauseWhile(() -> {
             ask(source, "CLIENT", "KILL", "TYPE", "replica");
             bringKeyBack();
             assertThat(ask(source, "DEBUG", "CHANGE-REPL-ID")).isEqualTo("OK");
@@ -168,7 +164,7 @@ class HandedOverKeysTest {
     void aReplicaThatWasNotConnectedLearnsOfAnOpenSlot() {
         EmbeddedNode replica = startWithReplica();
         move(source, target);
-        machines.pause(replica, () -> {
+        machines.of(replica).pauseWhile(() -> {
             ask(source, "CLIENT", "KILL", "TYPE", "replica");
             bringKeyBack();
         });
@@ -182,7 +178,7 @@ class HandedOverKeysTest {
         assertThat(ask(replica, "SAVE")).isEqualTo("OK");
         move(source, target);
         Pause.ms(SETTLE_MS);
-        machines.kill(source, disks.get(source.port()), true);
+        machines.of(source).kill(true);
         restart(replica);
         await().until(() -> ask(replica, "DBSIZE").equals("2"));
         assertThat(ask(replica, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
@@ -198,7 +194,7 @@ class HandedOverKeysTest {
         EmbeddedNode replica = startWithReplica();
         machines.cutOneWay(source.port(), replica.port());
         move(source, target);
-        machines.kill(source, disks.get(source.port()), true);
+        machines.of(source).kill(true);
         await().until(() -> !replica.view().isOfMyShard(3300));
         assertThat(ask(replica, "DBSIZE")).isEqualTo("2");
         assertThat(ask(replica, "CLUSTER", "FAILOVER", "FORCE")).isEqualTo("OK");
@@ -217,7 +213,7 @@ class HandedOverKeysTest {
         assertThat(ask(source, "INFO", "stats")).contains("sync_full:2");
         machines.cutOneWay(source.port(), replica.port());
         move(source, target);
-        machines.kill(source, disks.get(source.port()), true);
+        machines.of(source).kill(true);
         assertThat(ask(replica, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", "-1")).isEqualTo("OK");
         await().until(() -> !replica.view().isOfMyShard(3300));
         assertThat(ask(replica, "DBSIZE")).isEqualTo("2");
@@ -249,7 +245,7 @@ class HandedOverKeysTest {
         source.stop();
 
         Files.move(backup, snapshot, REPLACE_EXISTING);
-        machines.start(source);
+        machines.of(source).start();
         Pause.ms(SETTLE_MS);
         assertThat(source.view().importing()).containsOnlyKeys(3300);
         assertThat(ask(source, "DBSIZE")).isEqualTo("2");
@@ -257,7 +253,7 @@ class HandedOverKeysTest {
 
     private void start(int replicasEach, String... directives) {
         String[] logged = Stream.concat(Stream.of("--logfile", "log"), Stream.of(directives)).toArray(String[]::new);
-        cluster = machines.start(ClusterPlan.of(3, replicasEach, logged), port -> disks.computeIfAbsent(port, _ -> new TrialDisk()));
+        cluster = machines.start(ClusterPlan.of(3, replicasEach, logged));
         source = node(3300, 0);
         target = node(16000, 0);
         assertThat(ask(source, "SET", "{b}moved", "1")).isEqualTo("OK");
@@ -282,7 +278,7 @@ class HandedOverKeysTest {
     private void assertThatKeyStaysAfterPromotion(EmbeddedNode replica) {
         Pause.ms(SETTLE_MS);
         await().until(() -> ask(replica, "INFO", "replication").contains("master_link_status:up"));
-        machines.kill(source, disks.get(source.port()), true);
+        machines.of(source).kill(true);
         assertThat(ask(replica, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
         Pause.ms(SETTLE_MS);
         assertThat(replica.view().myself().isPrimary()).isTrue();
@@ -307,12 +303,9 @@ class HandedOverKeysTest {
         await().until(() -> ask(from, "CLUSTER", "COUNTKEYSINSLOT", SLOT).equals("0"));
     }
 
-    private void restart(EmbeddedNode node) throws IOException {
-        TrialDisk disk = disks.get(node.port());
-        machines.kill(node, disk, true);
-        disk.losePower(ThreadLocalRandom.current());
-        disk.turnOn();
-        machines.start(node);
+    private void restart(EmbeddedNode node) {
+        machines.of(node).kill(true);
+        machines.of(node).start();
     }
 
     private static void assertThatKeysAreGone(EmbeddedNode node) {

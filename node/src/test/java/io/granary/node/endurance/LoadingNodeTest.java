@@ -25,7 +25,7 @@ class LoadingNodeTest {
             // only a base file loads slowly
             node.ask("BGREWRITEAOF");
             DurableCluster.awaitLogged("AOF rewrite finished", index);
-            node.fail(false);
+            node.kill(false);
 
             Thread start = Thread.startVirtualThread(node::start);
             int refused = 0;
@@ -37,7 +37,7 @@ class LoadingNodeTest {
 
             assertThat(refused).isPositive();
             String digest = node.ask("DEBUG", "DIGEST");
-            node.fail(false);
+            node.kill(false);
             node.start();
             cluster.await("the cluster is whole", cluster::isWhole);
             assertThat(node.ask("DEBUG", "DIGEST")).isEqualTo(digest);

@@ -1,24 +1,30 @@
 package io.granary.node.endurance;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Folders;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.Machines;
+import io.granary.node.trial.ProcessMachine;
+import io.granary.node.trial.TrialDisk;
 import io.granary.slots.kit.Connection;
+import io.granary.slots.tier.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
@@ -37,15 +43,14 @@ final class PlayCluster implements AutoCloseable {
     /** Each check whether the cluster is whole makes many connections. */
     private static final int WHOLE_POLL_MS = 200;
 
-    private final Map<Integer, TrialDisk> disks = new ConcurrentHashMap<>();
-    private final Machines machines = Simulation.isRunning() ? new SimulatedMachines() : new RealMachines();
+    private final Machines machines = new Machines();
     private final Set<Integer> usedSlots = ConcurrentHashMap.newKeySet();
     /** The nodes that have left the cluster. They do not run. */
     private final Set<Integer> spares = ConcurrentHashMap.newKeySet();
     private final Conditions conditions;
     private final EmbeddedCluster cluster;
-    /** Null if the course has none. */
-    private final ReleasedNode released;
+    /** The port of the node of the last release, if the course has one. */
+    private final List<Integer> released = new ArrayList<>();
     private volatile boolean over;
 
     PlayCluster(Conditions conditions, List<String> directives) {
@@ -55,26 +60,40 @@ final class PlayCluster implements AutoCloseable {
         all.addAll(conditions.course().directives());
         all.addAll(conditions.directives());
         all.addAll(directives);
-        cluster = machines.start(ClusterPlan.of(conditions.shards(), conditions.replicasEach(), all.toArray(String[]::new)),
-                port -> disks.computeIfAbsent(port, _ -> new TrialDisk()));
+        cluster = machines.start(ClusterPlan.of(conditions.shards(), conditions.replicasEach(), all.toArray(String[]::new)));
         try {
-            released = conditions.course() == Course.WITH_LAST_RELEASE ? ReleasedNode.in(cluster.directory(), all) : null;
+            if (conditions.course() == Course.WITH_LAST_RELEASE) {
+                addReleased(NodePorts.next(), all);
+            }
         } catch (RuntimeException | AssertionError missing) {
             cluster.close();
             throw missing;
         }
     }
 
+    private void addReleased(int port, List<String> directives) {
+        Path folder = cluster.directory().resolve("released");
+        List<String> words = new ArrayList<>(List.of(Programs.lastRelease().resolve("bin/granary-server").toString(),
+                "--port", Integer.toString(port), "--bind", "127.0.0.1", "--dir", folder.toString(), "--cluster-enabled", "yes",
+                "--io-threads", "1", "--repl-diskless-sync-delay", "0", "--save", ""));
+        words.addAll(directives);
+        ProcessBuilder program = new ProcessBuilder(words);
+        program.environment().put("JAVA25_HOME", System.getProperty("java.home"));
+        program.environment().put("JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Xmx128m");
+        machines.add(port, new ProcessMachine(program, folder.resolve("output")));
+        released.add(port);
+    }
+
     /** Makes the node of the last release a replica of the first shard, if the course has one. Returns what is wrong. */
     String complete() {
-        if (released == null) {
+        if (released.isEmpty()) {
             return null;
         }
         int primary = cluster.node(0).port();
-        released.start();
-        boolean joined = await(WHOLE_SECONDS,
-                () -> ask(released.port(), "CLUSTER", "MEET", "127.0.0.1", Integer.toString(primary)).equals("OK"))
-                && await(WHOLE_SECONDS, () -> ask(released.port(), "CLUSTER", "REPLICATE", ask(primary, "CLUSTER", "MYID")).equals("OK"))
+        int port = released.getFirst();
+        machines.at(port).start();
+        boolean joined = await(WHOLE_SECONDS, () -> ask(port, "CLUSTER", "MEET", "127.0.0.1", Integer.toString(primary)).equals("OK"))
+                && await(WHOLE_SECONDS, () -> ask(port, "CLUSTER", "REPLICATE", ask(primary, "CLUSTER", "MYID")).equals("OK"))
                 && await(WHOLE_SECONDS, this::isWhole);
         return joined ? null : "the node of the last release does not join the cluster" + health().views();
     }
@@ -97,8 +116,7 @@ final class PlayCluster implements AutoCloseable {
 
     /** All nodes, also those that have left. */
     List<Integer> ports() {
-        Stream<Integer> embedded = cluster.nodes().stream().map(EmbeddedNode::port);
-        return (released == null ? embedded : Stream.concat(embedded, Stream.of(released.port()))).toList();
+        return Stream.concat(cluster.nodes().stream().map(EmbeddedNode::port), released.stream()).toList();
     }
 
     List<Integer> members() {
@@ -110,9 +128,8 @@ final class PlayCluster implements AutoCloseable {
         return spares;
     }
 
-    /** Null unless the node runs the last release. */
-    ReleasedNode released(int port) {
-        return released != null && released.port() == port ? released : null;
+    boolean runsLastRelease(int port) {
+        return released.contains(port);
     }
 
     /** A thread that holds the monitor of the node keeps other threads from ending it. */
@@ -121,7 +138,7 @@ final class PlayCluster implements AutoCloseable {
     }
 
     TrialDisk disk(int port) {
-        return disks.get(port);
+        return machines.of(node(port)).disk();
     }
 
     /** Has a folder for each node. */
@@ -208,14 +225,7 @@ final class PlayCluster implements AutoCloseable {
     }
 
     void end(int port, boolean withoutPower) {
-        machines.kill(node(port), disk(port), withoutPower);
-        try {
-            if (withoutPower) {
-                disk(port).losePower(ThreadLocalRandom.current());
-            }
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
-        }
+        machines.of(node(port)).kill(withoutPower);
     }
 
     /** Starts the node, again and again while its disk is full: it refuses to start then. */
@@ -224,7 +234,7 @@ final class PlayCluster implements AutoCloseable {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
         while (true) {
             try {
-                machines.start(node(port));
+                machines.of(node(port)).startOnDiskAsItIs();
                 return;
             } catch (IllegalStateException failure) {
                 if (!failure.getMessage().contains(TrialDisk.FULL) || System.nanoTime() - deadline > 0) {
@@ -264,10 +274,14 @@ final class PlayCluster implements AutoCloseable {
 
     /** Stops all nodes. The folder gets their files and logs, and what their threads were doing. */
     void keepFiles(Path folder) throws IOException {
-        machines.dumpThreads(folder.resolve("threads"));
-        if (released != null) {
-            released.kill();
+        Path threads = folder.resolve("threads");
+        if (Simulation.isRunning()) {
+            Files.writeString(threads, Simulation.stacks());
+        } else {
+            ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+                    .dumpThreads(threads.toString(), HotSpotDiagnosticMXBean.ThreadDumpFormat.TEXT_PLAIN);
         }
+        released.forEach(port -> machines.at(port).kill());
         cluster.nodes().forEach(EmbeddedNode::stop);
         Folders.copy(cluster.directory(), folder);
     }
@@ -275,9 +289,7 @@ final class PlayCluster implements AutoCloseable {
     @Override
     public void close() {
         over = true;
-        if (released != null) {
-            released.close();
-        }
+        released.forEach(port -> machines.at(port).kill());
         cluster.close();
     }
 }

@@ -96,7 +96,7 @@ class ProtocolSweepTest {
     void fullSync() throws IOException {
         start();
         Sweep sweep = sweep(p1, r1);
-        r1.fail(false);
+        r1.kill(false);
         writers.overflowBacklog();
         sweep.after(r1::start)
                 .step("R1 has the data", r1::isInSync)

@@ -8,15 +8,15 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.Machines;
+import io.granary.node.trial.TrialDisk;
 import io.granary.persistence.disk.Disk;
 import io.granary.slots.kit.Connection;
-import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,9 +30,8 @@ class QuorumOnDiskTest {
     /** The simulator may stall a thread for so long. */
     private static final int STALL_MS_MAX = 100;
 
-    private final SimulatedMachines machines = new SimulatedMachines();
-    /** The disks of the incremental files. The other files have their own, so that a slow one here delays no election. */
-    private final Map<Integer, TrialDisk> disks = new TreeMap<>();
+    private final Machines machines = new Machines();
+    /** The disks of the machines have only the incremental files, so that a slow one delays no election. These have the other files. */
     private final Map<Integer, TrialDisk> otherDisks = new TreeMap<>();
     private EmbeddedCluster cluster;
     private EmbeddedNode primary;
@@ -58,23 +57,19 @@ class QuorumOnDiskTest {
     }
 
     @Simulated
-    void aReplicaThatTakesOverAfterALossOfPowerHasTheLastWrite() throws IOException {
-        disks.get(replica.port()).syncMs(SYNC_MS);
+    void aReplicaThatTakesOverAfterALossOfPowerHasTheLastWrite() {
+        machines.of(replica).disk().syncMs(SYNC_MS);
         assertThat(client.cli("SET", "{b}", "last")).isEqualTo("OK");
-        for (EmbeddedNode node : List.of(replica, primary)) {
-            machines.kill(node, disks.get(node.port()), true);
-            disks.get(node.port()).losePower(ThreadLocalRandom.current());
-        }
+        List.of(replica, primary).forEach(node -> machines.of(node).kill(true));
 
-        disks.get(replica.port()).turnOn();
-        machines.start(replica);
+        machines.of(replica).start();
         assertThat(PlayCluster.ask(replica.port(), "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
         await().untilAsserted(() -> assertThat(PlayCluster.ask(replica.port(), "GET", "{b}")).isEqualTo("last"));
     }
 
     @Simulated
     void aReplyWaitsForTheDiskOfTheReplicaAndNoLonger() {
-        disks.get(replica.port()).syncMs(SYNC_MS);
+        machines.of(replica).disk().syncMs(SYNC_MS);
         Thread others = Thread.startVirtualThread(this::writeWithoutWaiting);
         for (int i = 0; i < 5; i++) {
             // a write may just miss a sync
@@ -85,7 +80,7 @@ class QuorumOnDiskTest {
 
     @Simulated
     void theSettingsOfTheReplicaDecide() {
-        disks.get(replica.port()).syncMs(SYNC_MS);
+        machines.of(replica).disk().syncMs(SYNC_MS);
         configure(primary, "appendfsync", "no");
         configure(replica, "appendfsync", "always");
         assertThat(msOfWrite()).isGreaterThan(SYNC_MS_LEAST);
@@ -99,11 +94,11 @@ class QuorumOnDiskTest {
 
     @Simulated
     void aReplicaWithAFullDiskConfirmsNoWrite() {
-        disks.get(replica.port()).full(true);
+        machines.of(replica).disk().full(true);
         assertThat(client.cli("SET", "{b}", "1")).startsWith("(error) UNCONFIRMED");
         assertThat(client.cli("SET", "{b}", "2")).startsWith("(error) NOREPLICAS");
 
-        disks.get(replica.port()).full(false);
+        machines.of(replica).disk().full(false);
         await().until(() -> client.cli("SET", "{b}", "3").equals("OK"));
     }
 
@@ -129,7 +124,7 @@ class QuorumOnDiskTest {
         assertThat(PlayCluster.ask(added.port(), "CLUSTER", "REPLICATE", primary.id().hex())).isEqualTo("OK");
         await().until(() -> keysIn(added, 3300) == 1);
         Pause.ms(2000);
-        List.of(primary, added).forEach(node -> machines.kill(node, disks.get(node.port()), false));
+        List.of(primary, added).forEach(node -> machines.of(node).kill(false));
 
         startAgain(added);
         assertThat(keysIn(added, 15495)).isOne();
@@ -139,7 +134,7 @@ class QuorumOnDiskTest {
 
     @Simulated
     void aPlannedFailoverConfirmsNoWriteBeforeTheSuccessorHasItOnDisk() {
-        disks.get(replica.port()).syncMs(SYNC_MS);
+        machines.of(replica).disk().syncMs(SYNC_MS);
         Thread.startVirtualThread(() -> {
             Pause.ms(20);
             PlayCluster.ask(replica.port(), "CLUSTER", "FAILOVER");
@@ -151,7 +146,7 @@ class QuorumOnDiskTest {
     @Simulated
     void theTargetOfAMoveTakesTheSlotWhenItsReplicaHasTheKeysOnDisk() {
         EmbeddedNode target = node(16000, 0);
-        TrialDisk ofReplica = disks.get(node(16000, 1).port());
+        TrialDisk ofReplica = machines.of(node(16000, 1)).disk();
         ofReplica.full(true);
         assertThat(client.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.id().hex())).isEqualTo("OK");
         Pause.ms(500);
@@ -161,8 +156,7 @@ class QuorumOnDiskTest {
         await().until(() -> target.view().isMine(3300));
     }
 
-    private Disk disk(int port) {
-        Disk ofIncrements = disks.computeIfAbsent(port, _ -> new TrialDisk());
+    private Disk disk(int port, Disk ofIncrements) {
         Disk ofOthers = otherDisks.computeIfAbsent(port, _ -> new TrialDisk());
         return (Disk) Proxy.newProxyInstance(Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, (_, method, arguments) -> {
             try {
@@ -180,8 +174,7 @@ class QuorumOnDiskTest {
 
     /** Returns when the node has had the time for an election. */
     private void startAgain(EmbeddedNode node) {
-        disks.get(node.port()).turnOn();
-        machines.start(node);
+        machines.of(node).start();
         Pause.ms(5000);
     }
 

@@ -90,14 +90,14 @@ class ReplicaExclusionTest {
         r1.disk().full(false);
         cluster.awaitCountedReplicas();
         assertThat(write("last")).isEqualTo("OK");
-        p1.fail(true);
+        p1.kill(true);
         cluster.await("R1 has taken over", () -> r1.ask("GET", "{b}").equals("last"));
     }
 
     @Simulated
     void anExcludedReplicaNamesTheLossAndTakesOverOnlyByForce() {
         excludeR1();
-        p1.fail(true);
+        p1.kill(true);
         heal();
 
         cluster.await("R1 says why it is not elected", () -> Reported.by(r1.port()).stream().anyMatch(each -> each.code().equals("no-election")
@@ -132,7 +132,7 @@ class ReplicaExclusionTest {
         assertThat(write("new")).startsWith("UNCONFIRMED");
         assertThat(write("new")).startsWith("NOREPLICAS");
 
-        p1.fail(true);
+        p1.kill(true);
         heal();
         cluster.await("R1 has taken over", () -> r1.view().isMine(DurableCluster.SLOT));
     }

@@ -8,6 +8,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.Machines;
 import io.granary.slots.kit.Connection;
 
 /** A replica that loses its power closes no connection. So its primary may still have the old link when the replica returns. */
@@ -18,20 +19,20 @@ class ReturningReplicaTest {
     /** Until the first acknowledgement after a snapshot, the primary sends nothing. So the replica's machine does not reset the link. */
     @Simulated
     void theWriteQuorumCountsOnlyTheLatestLinkOfAReplica() {
-        SimulatedMachines machines = new SimulatedMachines();
+        Machines machines = new Machines();
         ClusterPlan plan = ClusterPlan.of(1, 1, "--cluster-write-quorum", "majority", "--logfile", "log");
-        try (EmbeddedCluster cluster = machines.start(plan, _ -> new TrialDisk()); Connection client = Connection.raw(cluster.node(0).port())) {
+        try (EmbeddedCluster cluster = machines.start(plan); Connection client = Connection.raw(cluster.node(0).port())) {
             EmbeddedNode replica = cluster.node(1);
-            machines.kill(replica, new TrialDisk(), false);
+            machines.of(replica).kill(false);
             int restart = Simulation.lines().size();
-            machines.start(replica);
+            machines.of(replica).start();
             awaitLine(restart, "Starting BGSAVE for SYNC");
             machines.cutOneWay(replica.port(), cluster.node(0).port());
             await().until(replica::isInSync);
 
-            machines.kill(replica, new TrialDisk(), true);
+            machines.of(replica).kill(true);
             machines.heal(replica.port(), cluster.node(0).port());
-            machines.start(replica);
+            machines.of(replica).start();
 
             await().untilAsserted(
                     () -> assertThat(client.cli("INFO", "replication")).contains("connected_slaves:1", "write_quorum_replicas:1"));

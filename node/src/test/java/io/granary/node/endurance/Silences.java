@@ -43,22 +43,10 @@ final class Silences {
     void during(int port, Silence silence, Runnable meanwhile) {
         List<Integer> others = cluster.ports().stream().filter(other -> other != port).toList();
         switch (silence) {
-            case PAUSE -> pause(port, meanwhile);
+            case PAUSE -> cluster.machines().at(port).pauseWhile(meanwhile);
             case PARTITION -> separate(List.of(port), others, meanwhile);
             case MUTE -> cut(List.of(port), others, meanwhile);
             case DEAF -> cut(others, List.of(port), meanwhile);
-        }
-    }
-
-    /** Does nothing if the node is down or paused already. */
-    private void pause(int port, Runnable meanwhile) {
-        ReleasedNode released = cluster.released(port);
-        if (released == null) {
-            cluster.machines().pause(cluster.node(port), meanwhile);
-            return;
-        }
-        synchronized (released) {
-            released.pause(meanwhile);
         }
     }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.endurance.feature.Pause;
-import io.granary.node.process.StartFailure;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.JvmServer;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,10 +22,10 @@ class SimulatedReplicaTest {
     private static final int WRITES = 20;
 
     @Simulated
-    void aReplicaHasAllWritesOfAPrimaryThatHasLostItsPower(@TempDir Path one, @TempDir Path other) throws IOException, StartFailure {
-        try (KillableNode primary = new KillableNode(one, DIRECTIVES); KillableNode replica = new KillableNode(other, DIRECTIVES)) {
+    void aReplicaHasAllWritesOfAPrimaryThatHasLostItsPower(@TempDir Path one, @TempDir Path other) throws IOException {
+        try (JvmServer primary = new JvmServer(one, DIRECTIVES); JvmServer replica = new JvmServer(other, DIRECTIVES)) {
             primary.start();
-            replica.start("--replicaof", "127.0.0.1", Integer.toString(primary.port()));
+            replica.startWith("--replicaof", "127.0.0.1", Integer.toString(primary.port()));
             count(primary, 0);
             try (Connection first = primary.connect()) {
                 await().untilAsserted(() -> assertThat(first.ask("INFO", "stats").text()).contains("sync_full:1\r"));
@@ -41,7 +41,7 @@ class SimulatedReplicaTest {
         }
     }
 
-    private static void count(KillableNode node, int before) throws IOException {
+    private static void count(JvmServer node, int before) throws IOException {
         try (Connection client = node.connect()) {
             for (int i = 1; i <= WRITES; i++) {
                 assertThat(client.ask("EVAL", COUNT, "2", "count", "times").text()).isEqualTo(Integer.toString(before + i));

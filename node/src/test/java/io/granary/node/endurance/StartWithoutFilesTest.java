@@ -7,6 +7,7 @@ import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.Machines;
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -15,8 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 
 /** A node that starts without its append-only file first writes a new one. Its role may change meanwhile. */
 class StartWithoutFilesTest {
@@ -26,21 +25,18 @@ class StartWithoutFilesTest {
 
     @Simulated
     void aFormerPrimaryThatBecomesAReplicaBeforeItsFirstBaseFileStarts() throws IOException {
-        SimulatedMachines machines = new SimulatedMachines();
-        Map<Integer, TrialDisk> disks = new TreeMap<>();
+        Machines machines = new Machines();
         ClusterPlan plan = ClusterPlan.of(3, 1, "--appendonly", "yes", "--logfile", "log");
-        try (EmbeddedCluster cluster = machines.start(plan, port -> watched(disks.computeIfAbsent(port, _ -> new TrialDisk())))) {
+        try (EmbeddedCluster cluster = machines.start(plan, (_, disk) -> watched(disk))) {
             EmbeddedNode former = cluster.node(0);
-            TrialDisk disk = disks.get(former.port());
             assertThat(PlayCluster.ask(former.port(), "SET", "{b}", "1")).isEqualTo("OK");
             int successor = new Shards(cluster).ofSlot(3300).getLast();
             await().until(() -> PlayCluster.ask(successor, "DBSIZE").equals("1"));
-            machines.kill(former, disk, false);
+            machines.of(former).kill(false);
             await().until(() -> PlayCluster.ask(successor, "GET", "{b}").equals("1"));
 
             Path files = cluster.directory().resolve(Integer.toString(former.port())).resolve("appendonlydir");
             Files.move(files, files.resolveSibling("lost"));
-            disk.turnOn();
             List<Integer> others = cluster.nodes().stream().filter(node -> node != former).map(EmbeddedNode::port).toList();
             others.forEach(other -> machines.cutOneWay(other, former.port()));
             beforeAppend = () -> {
@@ -49,7 +45,7 @@ class StartWithoutFilesTest {
                 await().pollInterval(Duration.ofMillis(1))
                         .until(() -> PlayCluster.ask(former.port(), "INFO", "replication").contains("role:slave"));
             };
-            machines.start(former);
+            machines.of(former).start();
 
             await().until(() -> PlayCluster.ask(former.port(), "DBSIZE").equals("1"));
             await().untilAsserted(() -> assertThat(PlayCluster.ask(former.port(), "INFO", "persistence"))

@@ -2,8 +2,9 @@ package io.granary.node.endurance;
 
 import io.granary.node.endurance.Ledger.Era;
 import io.granary.node.endurance.feature.Pause;
-import io.granary.node.process.StartFailure;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.JvmServer;
+import io.granary.node.trial.TrialDisk;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -42,9 +43,9 @@ final class Story {
     private static final String NEVER = "no";
     private static final String TWIN = ":twin";
 
-    private final KillableNode node;
+    private final JvmServer node;
     /** Has no data. */
-    private final KillableNode primary;
+    private final JvmServer primary;
     private final SplittableRandom random;
     private final String sync;
     private final List<Ledger> keys = IntStream.range(0, WRITERS).mapToObj(i -> new Ledger("key:" + i)).toList();
@@ -65,8 +66,8 @@ final class Story {
     private Story(Path folder, long seed) {
         random = new SplittableRandom(seed);
         sync = List.of("always", "everysec", NEVER).get(random.nextInt(3));
-        primary = new KillableNode(folder, List.of("--save", "", "--dbfilename", "none.rdb", "--repl-diskless-sync-delay", "0"));
-        node = new KillableNode(folder, List.of("--appendonly", "yes", "--appendfsync", sync, "--save", "", "--logfile", "log",
+        primary = new JvmServer(folder, List.of("--save", "", "--dbfilename", "none.rdb", "--repl-diskless-sync-delay", "0"));
+        node = new JvmServer(folder, List.of("--appendonly", "yes", "--appendfsync", sync, "--save", "", "--logfile", "log",
                 "--aof-use-rdb-preamble", random.nextBoolean() ? "yes" : "no", "--rdb-key-save-delay", random.nextBoolean() ? "0" : "10000"));
         List<Ledger> all = new ArrayList<>(keys);
         all.add(function);
@@ -94,9 +95,7 @@ final class Story {
                 story.over = true;
                 story.node.close();
             }
-        } catch (StartFailure refusal) {
-            story.problems.add("the node does not start: " + refusal.getMessage());
-        } catch (IOException | UncheckedIOException failure) {
+        } catch (IOException | UncheckedIOException | IllegalStateException failure) {
             story.problems.add("a step has failed: " + failure);
         }
         if (!story.problems.isEmpty()) {
@@ -107,7 +106,7 @@ final class Story {
 
     // ---- steps ----
 
-    private void take(Step step, ExecutorService threads) throws StartFailure, IOException {
+    private void take(Step step, ExecutorService threads) throws IOException {
         if (!problems.isEmpty()) {
             return;
         }
@@ -240,17 +239,19 @@ final class Story {
         }
     }
 
-    private void shutDown() throws StartFailure, IOException {
+    private void shutDown() throws IOException {
         boolean on = promises.enabled();
         TrialDisk disk = node.disk();
         int failedSyncs = disk.failedSyncs();
-        if (node.shutDown(() -> diskFailed = true)) {
+        if (node.concludes("now")) {
+            diskFailed = true;
+            node.kill();
             // as redis-server, the node ends with a warning if its last fsync fails
             startAgain(true, on && disk.failedSyncs() == failedSyncs);
         }
     }
 
-    private void restart(boolean withoutPower) throws StartFailure, IOException {
+    private void restart(boolean withoutPower) throws IOException {
         // a process that was killed would not answer any more
         diskFailed = true;
         if (withoutPower) {
@@ -261,7 +262,7 @@ final class Story {
         startAgain(!withoutPower || sync.equals("always"), false);
     }
 
-    private void begin() throws StartFailure {
+    private void begin() {
         node.start();
         promises.started();
     }
@@ -272,7 +273,7 @@ final class Story {
      * @param promisesHold whether the configuration promises anything for such an end
      * @param inGoodOrder whether the node has shut down by itself, and its append-only file was enabled before
      */
-    private void startAgain(boolean promisesHold, boolean inGoodOrder) throws StartFailure, IOException {
+    private void startAgain(boolean promisesHold, boolean inGoodOrder) throws IOException {
         talking.writeLock().lock();
         try {
             if (inGoodOrder) {

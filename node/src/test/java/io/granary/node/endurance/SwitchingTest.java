@@ -3,8 +3,8 @@ package io.granary.node.endurance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.granary.node.process.StartFailure;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.JvmServer;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -29,11 +29,11 @@ class SwitchingTest {
     @TempDir
     private Path folder;
 
-    private KillableNode node;
+    private JvmServer node;
 
     @BeforeEach
     void make() {
-        node = new KillableNode(folder, List.of("--save", ""));
+        node = new JvmServer(folder, List.of("--save", "", "--logfile", "log"));
     }
 
     @AfterEach
@@ -67,8 +67,8 @@ class SwitchingTest {
     }
 
     @Simulated
-    void theFileGoesOnIfItIsTurnedOffAndOnInOnePipeline() throws IOException, StartFailure {
-        node.start("--appendonly", "yes");
+    void theFileGoesOnIfItIsTurnedOffAndOnInOnePipeline() throws IOException {
+        node.startWith("--appendonly", "yes");
         try (Connection client = node.connect()) {
             assertThat(client.askAll(List.of(request("CONFIG", "SET", "appendonly", "no"), request("CONFIG", "SET", "appendonly", "yes"))))
                     .extracting(Frame::text).containsExactly("OK", "OK");
@@ -77,14 +77,14 @@ class SwitchingTest {
             assertThat(info(client, "aof_enabled")).isEqualTo("1");
         }
         node.kill();
-        node.start("--appendonly", "yes");
+        node.startWith("--appendonly", "yes");
         try (Connection client = node.connect()) {
             assertThat(client.ask("GET", "behind").text()).isEqualTo("1");
         }
     }
 
     @Simulated
-    void waitaofWaitsForTheFirstBase() throws IOException, StartFailure {
+    void waitaofWaitsForTheFirstBase() throws IOException {
         node.start();
         try (Connection client = node.connect()) {
             slowDown(client);
@@ -96,25 +96,26 @@ class SwitchingTest {
             assertThat(client.ask("WAITAOF", "1", "0", "0")).hasToString("Array[items=[IntegerFrame[value=1], IntegerFrame[value=0]]]");
         }
         node.kill();
-        node.start("--appendonly", "yes");
+        node.startWith("--appendonly", "yes");
         try (Connection client = node.connect()) {
             assertThat(client.ask("GET", "important").text()).isEqualTo("1");
         }
     }
 
     @Simulated
-    void theNodeDoesNotShutDownBeforeTheFirstBaseIsComplete() throws IOException, StartFailure {
+    void theNodeDoesNotShutDownBeforeTheFirstBaseIsComplete() throws IOException {
         node.start();
         try (Connection client = node.connect()) {
             slowDown(client);
             client.ask("CONFIG", "SET", "appendonly", "yes");
-            assertThat(node.shutDown(() -> { })).isFalse();
-            assertThat(node.lastWords()).contains("Writing initial AOF, can't exit.");
+            assertThat(node.concludes("now")).isFalse();
+            assertThat(folder.resolve("log")).content().contains("Writing initial AOF, can't exit.");
             speedUp(client);
             await().until(() -> info(client, "aof_rewrite_in_progress").equals("0"));
         }
-        assertThat(node.shutDown(() -> { })).isTrue();
-        node.start("--appendonly", "yes");
+        assertThat(node.concludes("now")).isTrue();
+        node.kill();
+        node.startWith("--appendonly", "yes");
         try (Connection client = node.connect()) {
             assertThat(client.ask("DBSIZE").text()).isEqualTo(Integer.toString(KEYS));
         }
@@ -126,8 +127,8 @@ class SwitchingTest {
     }
 
     @Simulated
-    void aRewriteThatIsBeatenByASaveLeavesNoNameOfAMissingFile() throws IOException, StartFailure {
-        node.start("--appendonly", "yes");
+    void aRewriteThatIsBeatenByASaveLeavesNoNameOfAMissingFile() throws IOException {
+        node.startWith("--appendonly", "yes");
         try (Connection one = node.connect(); Connection other = node.connect()) {
             long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(2);
             while (System.nanoTime() - end < 0) {
@@ -144,13 +145,13 @@ class SwitchingTest {
             throw new IOException(stopped);
         }
         node.kill();
-        node.start("--appendonly", "yes");
+        node.startWith("--appendonly", "yes");
     }
 
     /** The heap of a node is small. The replication log has the message, so the file has to have it, too. */
     @Test
-    void aLongMessageGoesIntoTheFileWithoutItsLengthOnTheHeap() throws IOException, StartFailure {
-        node.start("--appendonly", "yes");
+    void aLongMessageGoesIntoTheFileWithoutItsLengthOnTheHeap() throws IOException {
+        node.startWith("--appendonly", "yes");
         String offset;
         try (Connection client = node.connect()) {
             client.ask("PUBLISH", "channel", "\u00ff\n\\".repeat(7_000_000));
@@ -159,7 +160,7 @@ class SwitchingTest {
         }
         assertThat(Files.size(folder.resolve("appendonlydir/appendonly.aof.1.incr.aof"))).isLessThan(50_000_000);
         node.kill();
-        node.start("--appendonly", "yes");
+        node.startWith("--appendonly", "yes");
         try (Connection client = node.connect()) {
             assertThat(client.ask("GET", "behind").text()).isEqualTo("1");
             assertThat(info(client, "master_repl_offset")).isEqualTo(offset);
@@ -168,8 +169,8 @@ class SwitchingTest {
 
     /** The first process has synced nothing, and the second one writes only the last file. */
     @Simulated
-    void aPowerFailureAfterAKillCutsNoFileThatHasSuccessors() throws StartFailure, IOException {
-        node.start("--appendonly", "yes", "--appendfsync", "no");
+    void aPowerFailureAfterAKillCutsNoFileThatHasSuccessors() throws IOException {
+        node.startWith("--appendonly", "yes", "--appendfsync", "no");
         try (Connection client = node.connect()) {
             slowDown(client);
             node.disk().syncMs(SLOW_SYNC_MS);
@@ -177,13 +178,13 @@ class SwitchingTest {
             await().until(() -> Files.readString(manifest()).contains("appendonly.aof.2.incr.aof"));
         }
         node.kill();
-        node.start("--appendonly", "yes", "--appendfsync", "always");
+        node.startWith("--appendonly", "yes", "--appendfsync", "always");
         try (Connection client = node.connect()) {
             assertThat(client.ask("SET", "late", "1").text()).isEqualTo("OK");
         }
         RandomGenerator leastIsLeft = () -> 0;
         node.losePower(leastIsLeft);
-        node.start("--appendonly", "yes");
+        node.startWith("--appendonly", "yes");
         try (Connection client = node.connect()) {
             assertThat(client.ask("DBSIZE").text()).isEqualTo(Integer.toString(KEYS + 1));
         }

@@ -9,6 +9,7 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.Machines;
 import io.granary.slots.kit.Connection;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ class VanishedClientTest {
             "BLPOP list 0", "BRPOP list 0", "BLMOVE list taken LEFT LEFT 0", "BLMPOP 0 1 list LEFT", "BZPOPMIN set 0", "BZMPOP 0 1 set MAX",
             "XREADGROUP GROUP workers one BLOCK 0 NOACK STREAMS stream >");
 
-    private final SimulatedMachines machines = new SimulatedMachines();
+    private final Machines machines = new Machines();
     private final List<Connection> workers = new ArrayList<>();
     private EmbeddedCluster cluster;
     private EmbeddedNode entrance;
@@ -35,8 +36,7 @@ class VanishedClientTest {
 
     @BeforeEach
     void start() {
-        cluster = machines.start(
-                ClusterPlan.of(3, 1, "--cluster-node-timeout", Integer.toString(NODE_TIMEOUT_MS), "--logfile", "log"), _ -> new TrialDisk());
+        cluster = machines.start(ClusterPlan.of(3, 1, "--cluster-node-timeout", Integer.toString(NODE_TIMEOUT_MS), "--logfile", "log"));
         entrance = cluster.nodes().getLast();
         producer = Connection.raw(openPort(cluster.node(0)));
         assertThat(producer.cli("XGROUP", "CREATE", "stream", "workers", "$", "MKSTREAM")).isEqualTo("OK");
@@ -58,16 +58,16 @@ class VanishedClientTest {
 
     @Simulated
     void theClientsOfANodeThatStaysAwayGetNoJob() {
-        machines.kill(entrance, new TrialDisk(), true);
+        machines.of(entrance).kill(true);
         Pause.ms(2 * NODE_TIMEOUT_MS);
         assertThatJobsStay();
     }
 
     @Simulated
     void theClientsOfANodeThatIsBackBeforeItsFailureIsKnownGetNoJob() {
-        machines.kill(entrance, new TrialDisk(), true);
+        machines.of(entrance).kill(true);
         Pause.ms(1500);
-        machines.start(entrance);
+        machines.of(entrance).start();
         Pause.ms(500);
         assertThatJobsStay();
     }
@@ -75,9 +75,9 @@ class VanishedClientTest {
     @Simulated
     void theClientsOfOtherNodesGoOnWaiting() {
         EmbeddedNode other = cluster.node(4);
-        machines.kill(other, new TrialDisk(), true);
+        machines.of(other).kill(true);
         Pause.ms(2 * NODE_TIMEOUT_MS);
-        machines.start(other);
+        machines.of(other).start();
         Pause.ms(2000);
         assertThat(producer.cli("RPUSH", "list", "job")).isEqualTo("(integer) 1");
         assertThat(producer.cli("INFO", "clients")).contains("blocked_clients:" + (WAITS.size() - 1));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.config.Configuration;
 import io.granary.node.log.NodeLog;
+import io.granary.node.trial.ProcessMachine;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -73,18 +74,14 @@ class ProcessSignalsTest {
         }
     }
 
-    private static void signal(Process process, String name) throws IOException, InterruptedException {
-        new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid()).inheritIO().start().waitFor();
-    }
-
     @Test
     void termEndsTheProcessInOrderAndHangUpsDoNot() throws IOException, InterruptedException {
         Process process = start("willing");
         try (BufferedReader output = process.inputReader()) {
             readUntil(output, "Ready to accept connections tcp");
-            signal(process, "HUP");
-            signal(process, "USR1");
-            signal(process, "TERM");
+            ProcessMachine.signal(process.pid(), "HUP");
+            ProcessMachine.signal(process.pid(), "USR1");
+            ProcessMachine.signal(process.pid(), "TERM");
             readUntil(output, "bye bye...");
             assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
             assertThat(process.exitValue()).isZero();
@@ -103,7 +100,7 @@ class ProcessSignalsTest {
         Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
         try (BufferedReader output = process.inputReader()) {
             readUntil(output, "Ready to accept connections tcp");
-            signal(process, "INT");
+            ProcessMachine.signal(process.pid(), "INT");
             readUntil(output, "bye bye...");
             assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
             assertThat(process.exitValue()).isZero();
@@ -117,9 +114,9 @@ class ProcessSignalsTest {
         Process process = start("stubborn");
         try (BufferedReader output = process.inputReader()) {
             readUntil(output, "Ready to accept connections tcp");
-            signal(process, "INT");
+            ProcessMachine.signal(process.pid(), "INT");
             readUntil(output, "Stopping");
-            signal(process, "INT");
+            ProcessMachine.signal(process.pid(), "INT");
             readUntil(output, "You insist... exiting now.");
             assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
             assertThat(process.exitValue()).isEqualTo(1);

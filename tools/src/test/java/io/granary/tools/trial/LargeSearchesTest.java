@@ -3,6 +3,7 @@ package io.granary.tools.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.trial.ProcessMachine;
 import io.granary.resp.Frame;
 import io.granary.slots.kit.Connection;
 import io.granary.slots.kit.RedisServer;
@@ -165,13 +166,13 @@ class LargeSearchesTest {
             assertThat(ask(first, "FT.CREATE again PREFIX 1 doc: SCHEMA filler TEXT").text()).isEqualTo("OK");
             CompletableFuture<Frame> found = later(first, "FT.SEARCH again * LIMIT 0 0");
             await().pollInterval(Duration.ofMillis(5)).until(() -> first.ask("INFO", "clients").text().contains("blocked_clients:1"));
-            String process = first.ask("INFO", "server").text().replaceAll("(?s).*\\sprocess_id:(\\d+).*", "$1");
-            new ProcessBuilder("kill", "-STOP", process).start().waitFor();
+            long process = Long.parseLong(first.ask("INFO", "server").text().replaceAll("(?s).*\\sprocess_id:(\\d+).*", "$1"));
+            ProcessMachine.signal(process, "STOP");
             try {
                 TimeUnit.MILLISECONDS.sleep(13_600);
                 assertThat(found).isNotDone();
             } finally {
-                new ProcessBuilder("kill", "-CONT", process).start().waitFor();
+                ProcessMachine.signal(process, "CONT");
             }
             assertThat(found.join()).isEqualTo(new Frame.Array(List.of(new Frame.IntegerFrame(200_000))));
         }

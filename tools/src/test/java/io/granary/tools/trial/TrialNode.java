@@ -1,5 +1,7 @@
 package io.granary.tools.trial;
 
+import io.granary.node.trial.Machine;
+import io.granary.node.trial.ProcessMachine;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -9,7 +11,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -25,15 +26,15 @@ public final class TrialNode {
     private final Address address;
     private final Path folder;
     private final List<String> directives;
-    private final Machine machine;
     private Program program;
+    private Machine machine;
 
     public TrialNode(Program program, int port, Path folder, List<String> directives) {
         this.program = program;
         this.address = Address.local(port);
         this.folder = folder;
         this.directives = directives;
-        this.machine = program.machines().apply(port);
+        this.machine = program.machines().apply(this);
     }
 
     public Address address() {
@@ -51,16 +52,13 @@ public final class TrialNode {
 
     public void start() throws IOException {
         Files.createDirectories(folder);
-        List<String> words = new ArrayList<>(program.words());
-        words.addAll(List.of("--port", Integer.toString(address.port()), "--bind", address.host(), "--dir",
-                folder.toString()));
-        words.addAll(directives);
-        machine.start(words, log());
+        machine.start();
     }
 
     /** Replaces the program of a stopped node, and starts the new one with the files of the old one. */
     void startAs(Program next) throws IOException {
         program = next;
+        machine = next.machines().apply(this);
         start();
     }
 
@@ -102,16 +100,17 @@ public final class TrialNode {
 
     /** Pauses the process as {@code kill -STOP} does. Its sockets stay open. */
     public void pause() throws IOException {
-        machine.pause();
+        TrialCluster.require(machine.pause(), this + " is down or paused already");
     }
 
     /** Continues the process as {@code kill -CONT} does. */
     public void resume() throws IOException {
+        TrialCluster.require(isRunning(), this + " has ended during its pause");
         machine.resume();
     }
 
     long pid() {
-        return machine.pid();
+        return ((ProcessMachine) machine).pid();
     }
 
     /** Claims the slots from {@code first} to before {@code end}. Redis 6 has no command for ranges. */
@@ -147,6 +146,10 @@ public final class TrialNode {
 
     Path folder() {
         return folder;
+    }
+
+    List<String> directives() {
+        return directives;
     }
 
     Connection connect() throws IOException {

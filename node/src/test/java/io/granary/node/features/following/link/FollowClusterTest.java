@@ -9,6 +9,7 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.node.features.following.SlotMoves;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.ProcessMachine;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
@@ -262,12 +263,12 @@ class FollowClusterTest {
             long server = Long.parseLong(fact(one.connection(), "process_id"));
             ProcessHandle writer = await().until(
                     () -> ProcessHandle.of(server).orElseThrow().children().findFirst(), Optional::isPresent).orElseThrow();
-            signal("STOP", writer);
+            ProcessMachine.signal(writer.pid(), "STOP");
             try {
                 keys.forEach(key -> moveSlotOf(key, one, other));
                 await().atMost(LONG).until(() -> digests(target).size() == KEYS);
             } finally {
-                signal("CONT", writer);
+                ProcessMachine.signal(writer.pid(), "CONT");
             }
             long before = Long.parseLong(fact(node, "total_connections_received"));
 
@@ -309,10 +310,6 @@ class FollowClusterTest {
 
     private static String fact(Connection server, String name) {
         return UpstreamServers.facts(server.ask("INFO").text()).get(name);
-    }
-
-    private static void signal(String name, ProcessHandle process) throws IOException, InterruptedException {
-        assertThat(new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).start().waitFor()).isZero();
     }
 
     /** Moves the slot with all its keys, unless it has moved already. */

@@ -1,4 +1,4 @@
-package io.granary.node.endurance;
+package io.granary.node.trial;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Folders;
@@ -32,7 +32,7 @@ import java.util.random.RandomGenerator;
 public final class TrialDisk implements Disk {
 
     /** What the operating system says when a disk is full. */
-    static final String FULL = "No space left on device";
+    public static final String FULL = "No space left on device";
 
     private static final long BYTES = 100L << 30;
 
@@ -63,40 +63,40 @@ public final class TrialDisk implements Disk {
 
     // ---- what a test does to it ----
 
-    void full(boolean on) {
+    public void full(boolean on) {
         full = on;
     }
 
     /** How long each sync takes from now on. */
-    void syncMs(int ms) {
+    public void syncMs(int ms) {
         syncMs = ms;
     }
 
     /** Has no room for a while. */
-    void fullFor(int ms) {
+    public void fullFor(int ms) {
         full(true);
         Pause.ms(ms);
         full(false);
     }
 
     /** Takes longer for each sync, for a while. */
-    void slowFor(int ms, int eachSyncMs) {
+    public void slowFor(int ms, int eachSyncMs) {
         syncMs(eachSyncMs);
         Pause.ms(ms);
         syncMs(0);
     }
 
     /** The next sync of an open file fails, and what it should have made durable may be lost. */
-    void failNextSync() {
+    public void failNextSync() {
         failsNextSync = true;
     }
 
-    int failedSyncs() {
+    public int failedSyncs() {
         return failedSyncs.get();
     }
 
     /** Another process begins, on a disk without faults. */
-    void turnOn() {
+    public void turnOn() {
         full = false;
         syncMs = 0;
         failsNextSync = false;
@@ -118,7 +118,7 @@ public final class TrialDisk implements Disk {
     }
 
     /** The machine loses its power. Call this after {@link #cut}. */
-    synchronized void losePower(RandomGenerator random) throws IOException {
+    public synchronized void losePower(RandomGenerator random) throws IOException {
         for (Map.Entry<Path, Long> file : durable.entrySet()) {
             long length = Files.exists(file.getKey()) ? Files.size(file.getKey()) : 0;
             if (length > file.getValue()) {
@@ -141,7 +141,7 @@ public final class TrialDisk implements Disk {
     }
 
     /** The end of the newest increment of the append-only file, as far as a loss of power could take it away. */
-    synchronized String unsyncedIncrement() throws IOException {
+    public synchronized String unsyncedIncrement() throws IOException {
         Path newest = durable.keySet().stream().filter(file -> file.toString().endsWith(".incr.aof"))
                 .max(Comparator.comparingInt((Path file) -> file.toString().length()).thenComparing(Path::compareTo)).orElse(null);
         long bytes = newest == null || !Files.exists(newest) ? 0 : Files.size(newest) - durable.get(newest);
@@ -149,7 +149,7 @@ public final class TrialDisk implements Disk {
     }
 
     /** All files in a folder are lost, except those with the given names. Call this after {@link #cut}. */
-    synchronized void erase(Path folder, Set<String> kept) {
+    public synchronized void erase(Path folder, Set<String> kept) {
         durable.keySet().removeIf(file -> !kept.contains(file.getFileName().toString()));
         namings.clear();
         try {
