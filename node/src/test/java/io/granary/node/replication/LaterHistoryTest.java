@@ -1,5 +1,6 @@
 package io.granary.node.replication;
 
+import static io.granary.node.kit.OneRequest.ask;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -71,12 +72,6 @@ class LaterHistoryTest {
     private static long offset(EmbeddedNode primary) throws IOException {
         try (Connection client = Connection.to(primary.port())) {
             return Long.parseLong(client.ask("ROLE").items().get(1).text());
-        }
-    }
-
-    private static String ask(EmbeddedNode node, String... words) throws IOException {
-        try (Connection client = Connection.to(node.port())) {
-            return client.ask(words).text();
         }
     }
 }

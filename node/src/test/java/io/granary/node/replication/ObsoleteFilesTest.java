@@ -1,15 +1,14 @@
 package io.granary.node.replication;
 
+import static io.granary.node.kit.OneRequest.ask;
+import static io.granary.node.kit.OneRequest.reply;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.simulation.Simulated;
-import io.granary.resp.Frame;
-import io.granary.slots.kit.Connection;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -17,15 +16,6 @@ import java.nio.file.Path;
 class ObsoleteFilesTest {
 
     private static final int LONG = 100_000;
-
-    private static String ask(EmbeddedNode node, String... words) {
-        try (Connection client = Connection.to(node.port())) {
-            Frame reply = client.ask(words);
-            return reply instanceof Frame.Array array ? array.items().getLast().text() : reply.text();
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
-        }
-    }
 
     /** The files of the replica are from its time alone. Their offset is higher than that of the primary, although their data are worthless. */
     @Simulated
@@ -38,9 +28,9 @@ class ObsoleteFilesTest {
             ask(replica, "FUNCTION", "LOAD", "#!lua name=long\n--" + "x".repeat(LONG)
                     + "\nredis.register_function('f', function() end)");
             ask(replica, "FUNCTION", "FLUSH");
-            assertThat(ask(replica, "WAITAOF", "1", "0", "0")).isEqualTo("0");
+            assertThat(reply(replica.port(), "WAITAOF", "1", "0", "0").items().getLast().text()).isEqualTo("0");
 
-            preventTheNextBaseFile(Path.of(ask(replica, "CONFIG", "GET", "dir")));
+            preventTheNextBaseFile(Path.of(reply(replica.port(), "CONFIG", "GET", "dir").items().getLast().text()));
             ask(replica, "CLUSTER", "MEET", "127.0.0.1", Integer.toString(primary.port()));
             await().until(() -> ask(replica, "CLUSTER", "REPLICATE", primary.id().hex()).equals("OK"));
             await().until(() -> replica.isInSync() && ask(primary, "WAIT", "1", "100").equals("1"));

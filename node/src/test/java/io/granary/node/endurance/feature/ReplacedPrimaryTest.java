@@ -1,5 +1,6 @@
 package io.granary.node.endurance.feature;
 
+import static io.granary.node.kit.OneRequest.ask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
@@ -16,7 +17,6 @@ import io.granary.node.network.PeerProtection;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.FileDisk;
-import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -90,11 +90,5 @@ class ReplacedPrimaryTest {
     private boolean send(Witness witness, EmbeddedNode node, CheckedRequest request) {
         history.add(witness.send(node.port(), request).operation());
         return history.getLast().outcome() == Operation.Outcome.DONE;
-    }
-
-    private static String ask(EmbeddedNode node, String... words) throws IOException {
-        try (Connection connection = Connection.to(node.port())) {
-            return connection.ask(words).text();
-        }
     }
 }

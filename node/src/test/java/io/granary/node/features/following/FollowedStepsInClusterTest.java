@@ -1,5 +1,6 @@
 package io.granary.node.features.following;
 
+import static io.granary.node.kit.OneRequest.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,7 +11,6 @@ import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
-import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -109,11 +109,11 @@ final class FollowedStepsInClusterTest {
                     .filter(node -> node != owner && node.view().myself().isPrimary()).findFirst().orElseThrow();
             SlotMoves.move(owner, other, slot, slot);
         } else if (event == 1 && !replicas.isEmpty()) {
-            ask(replicas.getFirst(), "CLUSTER", "FAILOVER");
+            assertThat(cli(replicas.getFirst(), "CLUSTER", "FAILOVER")).isEqualTo("OK");
             await().atMost(LONG).alias("the replica takes over").until(() -> cluster.nodes().stream().allMatch(
                     node -> node.view().owner(slot).id().equals(replicas.getFirst().id())));
         } else if (event == 2) {
-            ask(owner, "CLIENT", "PAUSE", "300", "WRITE");
+            assertThat(cli(owner, "CLIENT", "PAUSE", "300", "WRITE")).isEqualTo("OK");
         } else {
             owner.stop();
             if (!replicas.isEmpty() && random.nextBoolean()) {
@@ -126,11 +126,5 @@ final class FollowedStepsInClusterTest {
         cluster.awaitOk();
         await().atMost(LONG).alias("all nodes are in sync")
                 .until(() -> cluster.nodes().stream().allMatch(EmbeddedNode::isInSync));
-    }
-
-    private void ask(EmbeddedNode node, String... request) {
-        try (Connection client = Connection.raw(node.port())) {
-            assertThat(client.cli(request)).isEqualTo("OK");
-        }
     }
 }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.OwnerChanges;
 import io.granary.node.standalone.StandalonePorts;
@@ -46,9 +47,7 @@ class SentinelPortTest {
     }
 
     private static List<String> ask(int port, String... request) {
-        try (Connection client = Connection.raw(port)) {
-            return words(client.request(request).frame());
-        }
+        return words(OneRequest.reply(port, request));
     }
 
     private static void set(EmbeddedNode node, String directive, String value) {

@@ -23,37 +23,33 @@ final class SourceCommandsTest {
                 TestNode node = TestNode.start(SourceFile.in(folder, "source s s:* " + service.url() + "{1} write behind timeout 60"));
                 Connection client = Connection.raw(node)) {
             service.row("a", "1").row("b", "1");
-            assertThat(ask(client, "GET", "s:a")).isEqualTo("1");
+            assertThat(client.ask("GET", "s:a").text()).isEqualTo("1");
             service.row("a", "2");
-            assertThat(ask(client, "SOURCE", "REFRESH", "s:a")).isEqualTo("1");
-            assertThat(ask(client, "GET", "s:a")).isEqualTo("2");
-            assertThat(ask(client, "SOURCE", "REFRESH", "s:none")).isEqualTo("0");
-            assertThat(ask(client, "SOURCE", "REFRESH", "other")).isEqualTo("ERR The key has no source");
+            assertThat(client.ask("SOURCE", "REFRESH", "s:a").text()).isEqualTo("1");
+            assertThat(client.ask("GET", "s:a").text()).isEqualTo("2");
+            assertThat(client.ask("SOURCE", "REFRESH", "s:none").text()).isEqualTo("0");
+            assertThat(client.ask("SOURCE", "REFRESH", "other").text()).isEqualTo("ERR The key has no source");
 
-            assertThat(ask(client, "SOURCE", "PAUSE", "x")).isEqualTo("ERR There is no source 'x'");
-            assertThat(ask(client, "SOURCE", "PAUSE", "s")).isEqualTo("OK");
-            assertThat(ask(client, "GET", "s:b")).isEqualTo("SOURCE s is paused");
-            assertThat(ask(client, "SET", "s:c", "3")).isEqualTo("OK");
-            assertThat(ask(client, "INFO", "sources")).contains("source_s:up=1,paused=1,waiting=0,queued=1,loaded=2,missed=1");
+            assertThat(client.ask("SOURCE", "PAUSE", "x").text()).isEqualTo("ERR There is no source 'x'");
+            assertThat(client.ask("SOURCE", "PAUSE", "s").text()).isEqualTo("OK");
+            assertThat(client.ask("GET", "s:b").text()).isEqualTo("SOURCE s is paused");
+            assertThat(client.ask("SET", "s:c", "3").text()).isEqualTo("OK");
+            assertThat(client.ask("INFO", "sources").text()).contains("source_s:up=1,paused=1,waiting=0,queued=1,loaded=2,missed=1");
             try (Connection waiting = Connection.raw(node)) {
                 // while writes are paused, the node cannot tell which changes are left
-                assertThat(ask(client, "CLIENT", "PAUSE", "600000", "WRITE")).isEqualTo("OK");
+                assertThat(client.ask("CLIENT", "PAUSE", "600000", "WRITE").text()).isEqualTo("OK");
                 waiting.request("SOURCE", "FLUSH", "s");
-                await().atMost(PATIENCE).until(() -> ask(client, "CLIENT", "LIST").contains("cmd=source|flush"));
+                await().atMost(PATIENCE).until(() -> client.ask("CLIENT", "LIST").text().contains("cmd=source|flush"));
                 assertThat(service.rows()).doesNotContainKey("c");
-                assertThat(ask(client, "SOURCE", "RESUME", "s")).isEqualTo("OK");
-                assertThat(ask(client, "CLIENT", "UNPAUSE")).isEqualTo("OK");
+                assertThat(client.ask("SOURCE", "RESUME", "s").text()).isEqualTo("OK");
+                assertThat(client.ask("CLIENT", "UNPAUSE").text()).isEqualTo("OK");
                 assertThat(waiting.frame()).isEqualTo(new Frame.SimpleString("OK"));
             }
             assertThat(service.rows()).containsEntry("c", "3");
-            assertThat(ask(client, "GET", "s:b")).isEqualTo("1");
+            assertThat(client.ask("GET", "s:b").text()).isEqualTo("1");
             List<Frame> source = client.request("SOURCE", "LIST").frame().items().getFirst().items();
             assertThat(source.subList(0, 8)).extracting(Frame::text)
                     .containsExactly("name", "s", "pattern", "s:*", "type", "string", "write", "behind");
         }
-    }
-
-    private static String ask(Connection client, String... request) {
-        return client.request(request).frame().text();
     }
 }
