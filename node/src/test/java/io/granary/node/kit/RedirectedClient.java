@@ -31,13 +31,15 @@ public final class RedirectedClient implements AutoCloseable {
         return closed;
     }
 
-    /** The reply of the node that owns the key; null if the client cannot know whether the request has run. */
+    /** The reply of the node that owns the key; null if the client cannot know whether the request has run and its changes last. */
     public @Nullable Frame ask(String... request) {
         while (!closed) {
             try {
                 Frame reply = connected().request(request).frame();
                 if (!reply.isError()) {
                     return reply;
+                } else if (reply.text().startsWith("UNCONFIRMED")) {
+                    return null;
                 }
                 follow(reply.text());
             } catch (UncheckedIOException _) {
