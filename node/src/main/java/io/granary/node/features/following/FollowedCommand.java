@@ -23,13 +23,14 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * CLUSTER FOLLOWED: how the runner that reads the log of a followed server brings its changes to the owner of a slot.
  *
  * <pre>
  * CLUSTER FOLLOWED CHECK server [copy]       whether this node can follow, and knows the plan with this first copy. The server is
- *                                            the standalone one, or -1
+ *                                            the standalone one, -1 for the cluster, or -3 for the cluster with all of them
  * CLUSTER FOLLOWED BEGIN link copy           +OK. From then on the connection carries only what follows
  *
  * SELECT number                              the database of the next steps, as the upstream numbers them
@@ -91,17 +92,22 @@ public final class FollowedCommand {
 
     private void check(NodeCall call) {
         int server = Arguments.integer32(call.request(), 3);
-        if (server < -1 || server >= StandaloneDatabases.SERVERS) {
+        if (server < -1 && server != Keyspace.ALL_SERVERS || server >= StandaloneDatabases.SERVERS) {
             throw Errors.SYNTAX;
         }
         FollowPlan plan = following.plan();
         if (call.argc() == 5 && (plan == null || plan.firstCopyNumber() != Arguments.integer(call.request(), 4))) {
             throw PlanChanges.UNKNOWN;
         }
-        if (hasKeys(firstDatabase(server))) {
+        if (servers(server).anyMatch(each -> hasKeys(firstDatabase(each)))) {
             throw PlanChanges.KEYS;
         }
         call.reply().ok();
+    }
+
+    /** The servers that a number stands for, which may be {@link Keyspace#ALL_SERVERS}. */
+    static IntStream servers(int server) {
+        return server == Keyspace.ALL_SERVERS ? IntStream.range(-1, StandaloneDatabases.SERVERS) : IntStream.of(server);
     }
 
     static int firstDatabase(int standaloneServer) {
@@ -160,7 +166,7 @@ public final class FollowedCommand {
         int first = firstDatabase(plan.standaloneServer());
         Steps steps = new Steps(
                 shared, own, new Marker(Objects.requireNonNull(shared.table().find("SET")), first),
-                () -> plan.equals(following.inForce()), first);
+                () -> plan.equals(following.inForce()), first, plan.isOfPair());
         StepStream stream = new StepStream(
                 shared, replicas, changes, own, steps, session.channel(), () -> announce.accept(session));
         connector.takeOver(session, stream, stream);

@@ -23,11 +23,13 @@ import io.granary.slots.keyspace.DatabaseNumbers;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.ReservedKeys;
 import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -55,17 +57,21 @@ final class Steps {
     private final BooleanSupplier inForce;
     /** The first database of the target. */
     private final int first;
+    /** Whether the standalone servers belong to the target, too. */
+    private final boolean standby;
 
     // the present step
     private int slot;
     private long copyNumber;
     private long previous;
     private long position;
+    /** The database of the request that arrives next. A transaction selects it only when it runs. */
+    private int arriving;
     private @Nullable StepRefusal refusal;
     private boolean done;
 
     /** @param inForce whether the plan that the runner follows is still in force */
-    Steps(DispatchServices services, BackgroundCommands commands, Marker marker, BooleanSupplier inForce, int first) {
+    Steps(DispatchServices services, BackgroundCommands commands, Marker marker, BooleanSupplier inForce, int first, boolean standby) {
         this.services = services;
         this.keyspace = services.keyspace();
         this.numbers = keyspace.numbers();
@@ -73,16 +79,32 @@ final class Steps {
         this.marker = marker;
         this.inForce = inForce;
         this.first = first;
+        this.standby = standby;
         commands.select(first);
     }
 
-    /** SELECT, with the number of a database at the upstream. */
+    /** SELECT, with the number of a database at the upstream. Those of standalone servers have the numbers of an RDB. */
     void select(long number) throws StepException {
+        commands.select(database(number));
+    }
+
+    private int database(Request select) throws StepException {
+        try {
+            return database(Long.parseLong(select.toText(1)));
+        } catch (NumberFormatException _) {
+            throw new StepException(Errors.NOT_AN_INTEGER.text());
+        }
+    }
+
+    private int database(long number) throws StepException {
+        if (standby && StandaloneDatabases.isInFile(number)) {
+            return StandaloneDatabases.fromFile(number);
+        }
         if (number < 0 || number >= numbers.countAtServer(first)) {
             throw new StepException(Errors.DB_INDEX_OUT_OF_RANGE.text() + " (the target has " + numbers.countAtServer(first)
                     + " databases)");
         }
-        commands.select(numbers.ofClient(first, (int) number));
+        return numbers.ofClient(first, (int) number);
     }
 
     // ---- CLEAR
@@ -117,7 +139,7 @@ final class Steps {
             done = true;
         } else {
             // also before the last deletion, so that no step of an earlier copy comes in between
-            boolean more = deleteSome(true);
+            boolean more = deleteSome(database -> standby || isAtFirstServer(database));
             if (!more || marker.copyNumber() < copyNumber) {
                 mark(more ? Marker.CLEARING : 0);
             }
@@ -125,15 +147,14 @@ final class Steps {
         }
     }
 
-    /**
-     * Deletes some keys of the slot. Returns false if there are none.
-     *
-     * @param all whether in all databases of the target, or only in the selected one
-     */
-    private boolean deleteSome(boolean all) {
+    private boolean isAtFirstServer(int database) {
+        return numbers.standaloneServer(database) == numbers.standaloneServer(first);
+    }
+
+    /** Deletes some keys that the slot has in some databases. Returns false if there are none. */
+    private boolean deleteSome(IntPredicate databases) {
         for (SlotStore store : keyspace.stores(slot)) {
-            if (all ? numbers.standaloneServer(store.database()) == numbers.standaloneServer(first)
-                    : store.database() == commands.database()) {
+            if (databases.test(store.database())) {
                 List<Long> found = some(store);
                 if (!found.isEmpty()) {
                     commands.delete(store, found);
@@ -166,6 +187,7 @@ final class Steps {
         copyNumber = newCopyNumber;
         previous = previousPosition;
         position = newPosition;
+        arriving = commands.database();
     }
 
     /**
@@ -173,7 +195,7 @@ final class Steps {
      * again.
      */
     boolean run(Command<NodeCall> command, Request request, BooleanSupplier late) throws StepException {
-        if (flushes(command) && numbers.areDistributed(first)) {
+        if (flushes(command) && numbers.areDistributed(arriving)) {
             boolean all = command.name().equals("FLUSHALL");
             return repeat(() -> flushSome(all), late);
         }
@@ -214,16 +236,17 @@ final class Steps {
      */
     void requireHere(Command<NodeCall> command, Request request) throws StepException {
         if (command.name().equals("SELECT")) {
+            arriving = database(request);
             return;
         }
-        boolean distributed = numbers.areDistributed(first);
+        boolean distributed = numbers.areDistributed(arriving);
         // PFDEBUG may change how a HyperLogLog is stored
         boolean administers = command.is(CommandFlag.ADMIN) && !command.name().equals("PFDEBUG");
         if ((command.flagBits() & CHANGES) == 0 || command.is(CommandFlag.PUBSUB) || command.is(CommandFlag.RUNS_SCRIPT) || administers
                 || distributed && command.is(CommandFlag.WHOLE_KEYSPACE)) {
             throw new StepException("ERR a step cannot contain '" + command.fullName() + "'");
         }
-        int ofKeys = distributed ? router.slotOf(request, command) : numbers.homeSlot(first);
+        int ofKeys = distributed ? router.slotOf(request, command) : numbers.homeSlot(arriving);
         if (ofKeys != slot) {
             throw new StepException("ERR the keys of '" + command.fullName() + "' are not all in slot " + slot);
         }
@@ -243,8 +266,8 @@ final class Steps {
     private void apply(Command<NodeCall> command, Request request) {
         if (command.name().equals("SELECT")) {
             try {
-                select(Long.parseLong(request.toText(1)));
-            } catch (StepException | NumberFormatException reason) {
+                commands.select(database(request));
+            } catch (StepException reason) {
                 refusal = new Failed(String.valueOf(reason.getMessage()));
             }
             return;
@@ -281,7 +304,7 @@ final class Steps {
     private void flushSome(boolean all) {
         if (!isNext()) {
             done = true;
-        } else if (!deleteSome(all)) {
+        } else if (!deleteSome(database -> all ? isAtFirstServer(database) : database == commands.database())) {
             conclude();
             done = true;
         }

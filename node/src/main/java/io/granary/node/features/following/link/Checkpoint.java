@@ -10,6 +10,13 @@ import io.granary.slots.SlotSet;
  */
 record Checkpoint(Place place, long[] copyNumbers, long[] previous, long timeNanos) {
 
+    /** The same place, without other slots than these. */
+    Checkpoint only(SlotSet kept) {
+        long[] numbers = new long[copyNumbers.length];
+        kept.forEach(slot -> numbers[slot] = copyNumbers[slot]);
+        return new Checkpoint(place, numbers, previous, timeNanos);
+    }
+
     /** The slots that the link has at this place. */
     SlotSet slots() {
         return SlotSet.ALL.filter(slot -> copyNumbers[slot] != 0);

@@ -99,10 +99,11 @@ final class CopySteps {
         switch (refusal) {
             case Superseded(int slot, long copyNumber) when moved != null -> {
                 moved.seen(copyNumber);
-                copyAgain(slot);
+                copyAgain(SlotSet.of(slot));
             }
-            case Damaged(int slot, _) when moved != null -> copyAgain(slot);
-            case Gap(int slot, long position) when moved != null && position == Gap.NOT_CLEARED -> copyAgain(slot);
+            case Damaged(int slot, _) when moved != null -> copyAgain(SlotSet.of(slot));
+            // the owner may have returned empty, and its slots without steps would never show that
+            case Gap(int slot, long position) when moved != null && position == Gap.NOT_CLEARED -> copyAgain(slotsBeside(slot));
             case Superseded _, Ended _ -> throw new StepException(refusal);
             case Damaged _ -> throw new CopyFailure(refusal.text());
             case Gap gap -> goBack(gap);
@@ -114,8 +115,8 @@ final class CopySteps {
         }
     }
 
-    private void copyAgain(int slot) throws InterruptedException {
-        progress.lose(SlotSet.of(slot));
+    private void copyAgain(SlotSet lost) throws InterruptedException {
+        progress.lose(lost);
         Thread.sleep(RETRY_MS);
     }
 

@@ -2,13 +2,16 @@ package io.granary.node.features.following.link;
 
 import io.granary.node.dispatch.SearchDefinitions;
 import io.granary.resp.Request;
+import io.granary.slots.keyspace.ReservedKeys;
+import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Locale;
 
 /**
  * What the operator does not want to copy: {@code type:NAME}, as TYPE prints the name, and {@code command:NAME}. A name that ends with
  * {@code *} stands for all that begin so. Messages and the definitions of search indexes are always left out, because they change no
- * key. The take-over names the indexes ({@link ShardWrites}).
+ * key. The take-over names the indexes ({@link ShardWrites}). The keys that say how far the upstream has followed another
+ * server are left out, too, because they would replace those of this cluster.
  */
 final class LeftOut {
 
@@ -34,9 +37,15 @@ final class LeftOut {
         return has(types, name.toLowerCase(Locale.ROOT));
     }
 
+    /** Whether no owner gets a key. */
+    static boolean hasKey(MemorySegment key, long length) {
+        return ReservedKeys.isOfFollowing(key, 0, Math.toIntExact(length));
+    }
+
     /** Whether no owner gets a request of the log. */
     boolean hasCommand(Request request) {
         return SearchDefinitions.contain(request) || request.is(0, "PUBLISH") || request.is(0, "SPUBLISH")
+                || request.count() > 1 && ReservedKeys.isOfFollowing(request.bytes(), request.offset(1), request.length(1))
                 || !commands.isEmpty() && has(commands, request.toText(0, NAME_CHARS_MAX).toLowerCase(Locale.ROOT));
     }
 

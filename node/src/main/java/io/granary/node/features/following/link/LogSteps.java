@@ -24,12 +24,12 @@ import java.util.Set;
  * is. Others are divided ({@link SlotParts}), or calculated ({@link ManySlots}).
  *
  * <pre>
- * applied       writes; SELECT; MULTI and EXEC; changes of functions
+ * applied       writes; SELECT; MULTI and EXEC; changes of functions, unless a standby gets them with the {@link FollowedDocument}
  * passed over   all that is no write, such as PING, REPLCONF, SCRIPT LOAD and CLUSTER SETSLOT; what is {@link LeftOut};
  *               FLUSHDB and SWAPDB of databases that the target does not have
  * new copy      of some slots after their removal at a shard; of all slots after SWAPDB, after a script that is sent as such,
  *               and after a change in a database that the target does not have
- * stop          an unknown command; a change in a standalone server inside the upstream. The status names the way out
+ * stop          an unknown command; a change in a standalone server inside the upstream of a move-in. The status names the way out
  * </pre>
  */
 final class LogSteps implements AutoCloseable {
@@ -186,7 +186,7 @@ final class LogSteps implements AutoCloseable {
                         + name);
             }
             plain = false;
-        } else if (command.name().equals(StandaloneDatabases.SELECT)) {
+        } else if (command.name().equals(StandaloneDatabases.SELECT) && !target.isStandby()) {
             // the next changes would go to the wrong database
             throw new IOException("the source has changed keys " + IN_STANDALONE_SERVER);
         } else if (open) {
@@ -195,14 +195,14 @@ final class LogSteps implements AutoCloseable {
                 endTransaction();
             } else {
                 plain &= isChange(command);
-                slot = Router.join(slot, target.slotOf(request, command));
+                slot = Router.join(slot, target.slotOf(database, request, command));
             }
         } else if (command.name().equals("MULTI")) {
             open = true;
             plain = true;
             slot = Router.NO_KEYS;
-        } else if (isChange(command) && target.slotOf(request, command) >= 0) {
-            send(target.slotOf(request, command), from);
+        } else if (isChange(command) && target.slotOf(database, request, command) >= 0) {
+            send(target.slotOf(database, request, command), from);
         } else {
             divide(command, from);
             parts.send(position(), owners, progress);
@@ -211,12 +211,17 @@ final class LogSteps implements AutoCloseable {
 
     /** Whether a request is a change of keys that an owner can repeat as it is. */
     private boolean isChange(Command<NodeCall> command) {
-        return command.is(CommandFlag.WRITE) && command.group() != Group.SCRIPTING && !leftOut.hasCommand(request) && database < databases
-                && !exceedsSlots(command) && !(target.isCluster() && command.is(CommandFlag.WHOLE_KEYSPACE));
+        return command.is(CommandFlag.WRITE) && command.group() != Group.SCRIPTING && !leftOut.hasCommand(request) && hasDatabase()
+                && !exceedsSlots(command) && !(target.distributes(database) && command.is(CommandFlag.WHOLE_KEYSPACE));
+    }
+
+    /** Whether the target has the selected database. */
+    private boolean hasDatabase() {
+        return database < databases || target.hasStandalone(database);
     }
 
     private boolean exceedsSlots(Command<NodeCall> command) {
-        return target.isCluster() && ManySlots.exceedsSlots(request, command);
+        return target.distributes(database) && ManySlots.exceedsSlots(request, command);
     }
 
     private long position() {
@@ -230,7 +235,7 @@ final class LogSteps implements AutoCloseable {
         long position = position();
         Outlet owner = owners.of(toSlot);
         // FLUSHALL may come in any database
-        owner.begin(toSlot, database < databases ? database : 0, progress.copyNumber(toSlot), progress.previous(toSlot), position);
+        owner.begin(toSlot, hasDatabase() ? database : 0, progress.copyNumber(toSlot), progress.previous(toSlot), position);
         owner.write(buffer, from, decoded - from);
         progress.sent(toSlot, position);
     }
@@ -262,20 +267,24 @@ final class LogSteps implements AutoCloseable {
         }
         if (command.name().equals("SELECT")) {
             database = Integer.parseInt(request.toText(1));
-        } else if (command.group() == Group.SCRIPTING) {
-            if (command.name().startsWith("FUNCTION ")) {
+        } else if (command.name().equals(StandaloneDatabases.SELECT)) {
+            database = StandaloneDatabases.inFile(StandaloneDatabases.FIRST + Integer.parseInt(request.toText(1)));
+        } else if (command.name().startsWith("FUNCTION ")) {
+            if (!target.isStandby()) {
                 functions.repeat(request);
-            } else if (!command.name().startsWith("SCRIPT ")) {
+            }
+        } else if (command.group() == Group.SCRIPTING) {
+            if (!command.name().startsWith("SCRIPT ")) {
                 throw new CopyFailure("the source sends scripts instead of their changes; from Redis 5 on, "
                         + "CONFIG SET lua-replicate-commands yes changes this there");
             }
         } else if (!command.is(CommandFlag.WRITE) || leftOut.hasCommand(request) || changesOnlyEmptyDatabases(command)) {
             return;
-        } else if (database >= databases && !command.is(CommandFlag.WHOLE_KEYSPACE)) {
+        } else if (!hasDatabase() && !command.is(CommandFlag.WHOLE_KEYSPACE)) {
             // the next snapshot can be used when these keys are gone again
             throw new CopyFailure("the source has written keys " + SnapshotCheck.inMissingDatabase(database));
-        } else if (target.slotOf(request, command) >= 0 && !exceedsSlots(command)) {
-            parts.add(target.slotOf(request, command), database < databases ? database : 0, buffer, from, decoded - from);
+        } else if (target.slotOf(database, request, command) >= 0 && !exceedsSlots(command)) {
+            parts.add(target.slotOf(database, request, command), hasDatabase() ? database : 0, buffer, from, decoded - from);
         } else if (FLUSHES.contains(command.fullName())) {
             // an owner takes no transaction with it
             parts.send(Place.position(base + from), owners, progress);
@@ -299,8 +308,8 @@ final class LogSteps implements AutoCloseable {
     /** A database that the target does not have is empty at the upstream: its first key would have ended the copy. */
     private boolean changesOnlyEmptyDatabases(Command<NodeCall> command) {
         return switch (command.name()) {
-            case "FLUSHDB" -> database >= databases;
-            case "SWAPDB" -> isMissingDatabase(1) && isMissingDatabase(2);
+            case "FLUSHDB" -> !hasDatabase();
+            case "SWAPDB" -> !target.hasStandalone(database) && isMissingDatabase(1) && isMissingDatabase(2);
             default -> false;
         };
     }

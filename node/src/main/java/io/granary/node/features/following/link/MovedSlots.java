@@ -9,6 +9,7 @@ import io.granary.node.features.following.link.UpstreamSlots.Value;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -199,7 +200,7 @@ final class MovedSlots {
         try (ReceivedSlot received = new ReceivedSlot(folder)) {
             for (Value value = read(upstream::nextValue); value != null; value = read(upstream::nextValue)) {
                 String module = DumpPayload.moduleType(value.payload());
-                if (module == null || !leftOut.hasType(module)) {
+                if ((module == null || !leftOut.hasType(module)) && !LeftOut.hasKey(MemorySegment.ofArray(value.key()), value.key().length)) {
                     received.add(value);
                 }
             }

@@ -119,7 +119,7 @@ final class RequestsAhead {
         if (leftOut.hasCommand(request)) {
             return false;
         }
-        Kind kind = target.slotOf(request, command) >= 0 ? Kind.OWNER : ManyKeys.divides(command) ? Kind.OWNERS : Kind.RUNNER;
+        Kind kind = target.slotOf(database, request, command) >= 0 ? Kind.OWNER : ManyKeys.divides(command) ? Kind.OWNERS : Kind.RUNNER;
         requests.add(new Ahead(from, position, database, kind));
         if (kind != Kind.OWNERS) {
             // a request with one key depends on no other key. It matters only if another request uses this key

@@ -1,10 +1,13 @@
 package io.granary.node.features.following.link;
 
+import io.granary.persistence.RdbOrigin;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
 import io.granary.persistence.rdb.RdbVisitor;
+import io.granary.slots.SlotSet;
 import io.granary.slots.keyspace.StandaloneDatabases;
+import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.function.BooleanSupplier;
@@ -13,15 +16,22 @@ import org.jspecify.annotations.Nullable;
 /** Reads a snapshot while it arrives. No slot is emptied before it is sure that the snapshot is complete, and that the owners can take it. */
 final class SnapshotCheck implements RdbVisitor {
 
+    private static final int SLOTS_CHARS_MAX = 100_000;
+
+    private final Target target;
     private final LeftOut leftOut;
     private final int databases;
     private final BooleanSupplier closed;
 
     /** The last type of a module that is neither known nor left out. */
     private @Nullable String missingType;
+    private SlotSet slots;
 
     /** @param databases how many the target has */
-    SnapshotCheck(LeftOut leftOut, int databases, BooleanSupplier closed) {
+    SnapshotCheck(Target target, LeftOut leftOut, int databases, BooleanSupplier closed) {
+        this.target = target;
+        // the active site names its slots unless it has none. Other servers may not name them
+        slots = target.isStandby() ? SlotSet.EMPTY : SlotSet.ALL;
         this.leftOut = leftOut;
         this.databases = databases;
         this.closed = closed;
@@ -48,8 +58,30 @@ final class SnapshotCheck implements RdbVisitor {
         }
     }
 
+    /**
+     * The slots whose keys the snapshot may replace. The runner learns of a move a moment later, and the snapshot lacks the keys of a slot
+     * that has left meanwhile.
+     */
+    SlotSet slots() {
+        return slots;
+    }
+
+    @Override
+    public void auxiliary(String name, NativeBytes value) throws IOException {
+        if (target.isPart() && name.equals(RdbOrigin.OWNED_SLOTS)) {
+            try {
+                slots = SlotSet.parse(value.text(SLOTS_CHARS_MAX));
+            } catch (IllegalArgumentException malformed) {
+                throw new IOException("the slots that the snapshot names cannot be read", malformed);
+            }
+        }
+    }
+
     @Override
     public void value(RdbEntry entry) throws IOException {
+        if (target.hasStandalone(entry.database())) {
+            return;
+        }
         if (StandaloneDatabases.isInFile(entry.database())) {
             throw new IOException("the source has keys " + LogSteps.IN_STANDALONE_SERVER);
         }

@@ -87,21 +87,22 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
             database = entry.database();
         }
         keys++;
-        if (slots.contains(target.slotOf(entry.key()))) {
-            restore(entry);
+        int slot = target.slotOf(database, entry.key());
+        if (slots.contains(slot) && !LeftOut.hasKey(entry.key().segment(), entry.key().length())) {
+            restore(slot, entry);
         }
         if (batch.isFull()) {
             endBatch();
         }
     }
 
-    private void restore(RdbEntry entry) throws IOException {
+    private void restore(int slot, RdbEntry entry) throws IOException {
         NativeBytes key = entry.key();
         String[] idle = entry.idleSeconds() == RdbEntry.NONE ? new String[0]
                 : new String[] {"IDLETIME", Long.toString(entry.idleSeconds())};
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment payload = payload(entry.value(), arena);
-            NativeBytes out = batch.request(target.slotOf(key));
+            NativeBytes out = batch.request(slot);
             Requests.restore(out, key.segment().asSlice(0, key.length()), payload, entry.expiryMs(), idle);
         }
     }
@@ -137,7 +138,9 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
 
     @Override
     public void function(NativeBytes code) throws IOException {
-        functions.load(code);
+        if (!target.isStandby()) {
+            functions.load(code);
+        }
     }
 
     /** The keys that were read. From any thread. */

@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.features.following.FollowPlan;
 import io.granary.node.routing.Router;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
@@ -14,14 +15,15 @@ import io.granary.slots.packed.NativeBytes;
  *
  * @param standaloneServer -1 for the slots of the cluster
  * @param isPart whether the upstream is one shard of a cluster
+ * @param isStandby whether that cluster is the active site of a pair. Then each of its standalone servers goes to the same one here
  */
-record Target(int standaloneServer, boolean isPart, Router router) {
+record Target(int standaloneServer, boolean isPart, boolean isStandby, Router router) {
 
     /** The slot of a link's own keys if the cluster gets the copy. */
     static final int CLUSTER_HOME = 0;
 
-    Target(int standaloneServer, boolean isPart) {
-        this(standaloneServer, isPart, new Router());
+    Target(FollowPlan plan, UpstreamShard shard) {
+        this(plan.standaloneServer(), plan.standaloneServer() < 0 && shard.isPart(), plan.isOfPair(), new Router());
     }
 
     /** The slot of a link's own keys. Its owner is the runner. */
@@ -42,12 +44,26 @@ record Target(int standaloneServer, boolean isPart, Router router) {
         return home(standaloneServer);
     }
 
-    /** The slot of a request's keys, or a negative code of {@link Router#slotOf}. */
-    int slotOf(Request request, Command<NodeCall> command) {
-        return isCluster() ? router.slotOf(request, command) : home();
+    /** Whether a database belongs to a standalone server that comes along. A link numbers the databases as an RDB does. */
+    boolean hasStandalone(int database) {
+        return isStandby && StandaloneDatabases.isInFile(database);
     }
 
-    int slotOf(NativeBytes key) {
-        return isCluster() ? Slot.of(key.segment(), 0, Math.toIntExact(key.length())) : home();
+    /** Whether the keys of a database go to the slots of their hashes. */
+    boolean distributes(int database) {
+        return isCluster() && !hasStandalone(database);
+    }
+
+    private int onlySlot(int database) {
+        return hasStandalone(database) ? StandaloneDatabases.slotOf(StandaloneDatabases.fromFile(database)) : home();
+    }
+
+    /** The slot of a request's keys, or a negative code of {@link Router#slotOf}. */
+    int slotOf(int database, Request request, Command<NodeCall> command) {
+        return distributes(database) ? router.slotOf(request, command) : onlySlot(database);
+    }
+
+    int slotOf(int database, NativeBytes key) {
+        return distributes(database) ? Slot.of(key.segment(), 0, Math.toIntExact(key.length())) : onlySlot(database);
     }
 }

@@ -8,7 +8,9 @@ import io.granary.resp.Frame;
 import io.granary.resp.FrameDecoder;
 import io.granary.resp.ProtocolException;
 import io.granary.resp.RequestEncoder;
+import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
+import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.packed.NativeBytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,6 +24,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,6 +118,11 @@ final class UpstreamSlots implements AutoCloseable {
 
         int slot() {
             return slot;
+        }
+
+        /** The sections of INFO that the transaction reads. */
+        private List<String> sections() {
+            return StandaloneDatabases.isSlotOfServer(slot) ? List.of("keyspace", "replication", "standalone") : List.of("keyspace", "replication");
         }
 
         private int keys() {
@@ -213,6 +221,9 @@ final class UpstreamSlots implements AutoCloseable {
             if (question.keys() > KEYS_MAX) {
                 throw new TooLarge("slot " + slot + " has more than " + KEYS_MAX + " keys");
             }
+            if (found.getFirst().keys().stream().anyMatch(key -> Slot.of(key) != slot)) {
+                throw withStandaloneServer(slot);
+            }
             keys += question.keys();
             if (questions.isEmpty() || keys <= KEYS_AT_ONCE) {
                 questions.add(question);
@@ -222,6 +233,19 @@ final class UpstreamSlots implements AutoCloseable {
             connection.send(values(question));
         }
         return questions;
+    }
+
+    /** GETKEYSINSLOT names the keys of a standalone server, but no request of this connection reaches them. */
+    private static TooLarge withStandaloneServer(int slot) {
+        return new TooLarge("slot " + slot + " has the keys of a standalone server");
+    }
+
+    /** Whether INFO shows keys of the standalone server in a slot. */
+    private static boolean hasStandaloneKeys(int slot, Frame info) {
+        Map<String, String> facts = UpstreamServers.facts(info.text());
+        return IntStream.range(0, StandaloneDatabases.SERVERS).filter(server -> StandaloneDatabases.slotOfServer(server) == slot)
+                .mapToObj(server -> server == 0 ? "keys=" + facts.get("standalone_keys") : facts.get("standalone" + (server + 1)))
+                .anyMatch(parts -> parts != null && parts.matches(".*keys=[1-9].*"));
     }
 
     private static byte[] namesOf(int slot) {
@@ -257,7 +281,7 @@ final class UpstreamSlots implements AutoCloseable {
             select(names.database(), out);
             out.writeBytes(namesOf(question.slot));
         }
-        for (String request : List.of("keyspace", "replication")) {
+        for (String request : question.sections()) {
             out.writeBytes(RequestEncoder.encode("INFO", request));
         }
         out.writeBytes(RequestEncoder.encode("TIME"));
@@ -281,7 +305,7 @@ final class UpstreamSlots implements AutoCloseable {
             nextValue();
         }
         int selects = databases.size() > 1 ? 1 : 0;
-        int queued = 5 + question.names.size() * (selects + 1) + question.keys() * (selects + 2);
+        int queued = 3 + question.sections().size() + question.names.size() * (selects + 1) + question.keys() * (selects + 2);
         for (int i = 0; i < queued; i++) {
             Frame reply = next();
             if (reply.isError()) {
@@ -302,6 +326,9 @@ final class UpstreamSlots implements AutoCloseable {
         Map<String, String> replication = UpstreamServers.facts(require(next()).text());
         if (!withKeys.equals(databases) || !"master".equals(replication.get("role"))) {
             throw new IOException("the source has changed");
+        }
+        if (StandaloneDatabases.isSlotOfServer(question.slot) && hasStandaloneKeys(question.slot, require(next()))) {
+            throw withStandaloneServer(question.slot);
         }
         List<Frame> time = require(next()).items();
         nowMs = Long.parseLong(time.get(0).text()) * 1000 + Long.parseLong(time.get(1).text()) / 1000;
