@@ -65,8 +65,8 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
                 session -> node.loops().dispatcher(session.channel().eventLoop()).announceChanges());
         return new FollowingFeature(base.clustered(), followed, new LinkServices(
                 peers.cluster()::view, node::table, node::background, copies.replicas().acknowledgements(), peers.nodes(), node::allocator,
-                base.configuration(), base.clock(), base.faults(), base.log(), following, storage.history(), node::services),
-                base.surroundings().disk());
+                base.configuration(), base.clock(), base.faults(), base.log(), following, storage.history(), node::services,
+                peers.agreement().travelling()), base.surroundings().disk());
     }
 
     /** What applies the changes of another server that come over a connection. */

@@ -94,6 +94,15 @@ public final class TravellingState {
         return Math.ceilDiv(firstEpoch() + view.get().currentEpoch() + EPOCH_MARGIN, EPOCH_STEP) * EPOCH_STEP;
     }
 
+    /** Otherwise the document would not show all changes, or the node would not apply them. */
+    private void requireAllShared() throws IOException {
+        for (SharedKind kind : SharedKind.values()) {
+            if (!sharing.shares(kind)) {
+                throw new IOException("cluster-shared of node " + view.get().myself().address() + " lacks '" + kind.directive() + "'");
+            }
+        }
+    }
+
     // ---- at the active site
 
     /** Changes if the {@link #export} of this process changes. Ask for it before the export. */
@@ -102,7 +111,8 @@ public final class TravellingState {
     }
 
     /** The entries that travel, in the format of {@link DocumentText}. They contain no password, only hashes. */
-    public byte[] export() {
+    public byte[] export() throws IOException {
+        requireAllShared();
         long epoch = firstEpochOfStandby();
         return DocumentText.of(present(sharing.document()).with(List.of(
                 new SharedEntry(SharedKind.VERSIONS.word(), FIRST_EPOCH, new Stamp(epoch, 0), List.of(Long.toString(epoch))))));
@@ -142,11 +152,15 @@ public final class TravellingState {
      * @return the kinds and names of the entries that have changed
      */
     public List<String> adopt(Exported theirs, BooleanSupplier follows) throws IOException {
+        requireAllShared();
         for (int i = 0; i < TRIES; i++) {
             SharedDocument document = sharing.document();
             // If the document has a change from after a take-over, it also has the take-over.
             following.apply();
-            List<SharedEntry> changes = follows.getAsBoolean() ? differences(theirs.document, document) : List.of();
+            if (!follows.getAsBoolean()) {
+                throw new IOException("this site is no longer the standby");
+            }
+            List<SharedEntry> changes = differences(theirs.document, document);
             if (changes.isEmpty()) {
                 return List.of();
             }
@@ -166,7 +180,7 @@ public final class TravellingState {
         }
     }
 
-    private List<SharedEntry> differences(SharedDocument theirs, SharedDocument document) throws IOException {
+    private List<SharedEntry> differences(SharedDocument theirs, SharedDocument document) {
         SharedDocument mine = present(document);
         List<SharedEntry> changes = new ArrayList<>();
         for (SharedKind kind : SharedKind.values()) {
@@ -179,9 +193,6 @@ public final class TravellingState {
                 if (!theirs.has(entry) && isSurplus(kind, entry)) {
                     changes.add(new SharedEntry(entry.kind(), entry.name(), OF_FILES, List.of()));
                 }
-            }
-            if (!sharing.shares(kind)) {
-                throw new IOException("cluster-shared of this node lacks '" + kind.directive() + "'");
             }
         }
         if (epoch(theirs) > epoch(document)) {

@@ -9,6 +9,7 @@ import io.granary.node.network.NodeConnector;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.keyspace.Keyspace;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -198,7 +199,7 @@ public final class PlanChanges {
 
     /** Asks all nodes whether they have no keys, also in standalone servers. Returns the first error, or null. */
     public @Nullable String problemOfKeys() {
-        return problem("CHECK", "-1");
+        return problem("CHECK", Integer.toString(Keyspace.ALL_SERVERS));
     }
 
     /** Whether no other operator has ended the plan, and this node has not stopped. */

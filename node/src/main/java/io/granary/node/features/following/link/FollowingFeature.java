@@ -35,10 +35,13 @@ public final class FollowingFeature implements NodeFeature {
         runner = new Runner(services, disk, services.configuration().directory().resolve("following"), following::inForce, plans::end);
         watch = new SiteWatch(services, () -> 0);
         Map<String, Body<NodeCall>> subcommands = new HashMap<>(new PairCommands(services, plans, watch).subcommands());
+        FollowedDocument document = new FollowedDocument(services);
+        watch.onRound(document::heard);
+        subcommands.put("SHARED", document::export);
         Body<NodeCall> reports = new LinkReports(runner, watch, services)::run;
         commands = new FollowCommands(clustered, following, plans, followed,
                 call -> subcommands.getOrDefault(call.request().toText(2).toUpperCase(Locale.ROOT), reports).run(call));
-        section = new FollowingSection(following, runner, watch);
+        section = new FollowingSection(following, runner, watch, document);
     }
 
     @Override

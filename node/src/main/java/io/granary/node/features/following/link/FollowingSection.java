@@ -26,8 +26,10 @@ final class FollowingSection implements InfoSection {
     private final Following following;
     private final Runner runner;
     private final SiteWatch watch;
+    private final FollowedDocument document;
 
-    FollowingSection(Following following, Runner runner, SiteWatch watch) {
+    FollowingSection(Following following, Runner runner, SiteWatch watch, FollowedDocument document) {
+        this.document = document;
         this.following = following;
         this.watch = watch;
         this.runner = runner;
@@ -84,7 +86,8 @@ final class FollowingSection implements InfoSection {
     }
 
     private @Nullable String problemOfRunner(List<LinkStatus> links) {
-        return links.isEmpty() ? runner.problem() : problem(links);
+        String problem = links.isEmpty() ? runner.problem() : problem(links);
+        return problem == null ? document.problem() : problem;
     }
 
     /** Why the first link that does not keep up fails to do so; null if all keep up. */

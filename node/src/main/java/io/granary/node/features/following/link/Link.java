@@ -83,7 +83,7 @@ final class Link implements AutoCloseable {
         this.copyNumbers = copyNumbers;
         this.services = services;
         folder = files.subfolder(shardName.isEmpty() ? "link" : shardName);
-        target = new Target(plan.standaloneServer(), plan.standaloneServer() < 0 && shard.isPart());
+        target = new Target(plan, shard);
         servers = new UpstreamServers(plan, shard, services);
         intake = new Intake(plan, servers, lineage, services, folder, this::begin, lag);
         connections = new OwnerConnections(services);
@@ -190,12 +190,16 @@ final class Link implements AutoCloseable {
     }
 
     /** Sends a copy to the owners, until it is closed. */
-    private void send(Copy copy, Checkpoint start, StoredLink stored) throws InterruptedException, IOException {
+    private void send(Copy copy, Checkpoint first, StoredLink stored) throws InterruptedException, IOException {
         MovedSlots moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, folder, news, services) : null;
         try {
-            if (start.place().stage() == Stage.LOG) {
+            Checkpoint start = first;
+            if (first.place().stage() == Stage.LOG) {
                 lineage.adopt(copy);
-            } else if (!awaitSnapshot(copy, start, stored)) {
+            } else {
+                start = awaitSnapshot(copy, first, stored);
+            }
+            if (start == null) {
                 return;
             }
             CopySteps steps = new CopySteps(copy, target, start, moved, new LeftOut(plan.leaveOut()), new ClusterFunctions(services),
@@ -220,22 +224,22 @@ final class Link implements AutoCloseable {
 
     /**
      * Waits until the snapshot of a new copy can replace the keys, and then stores which slots it refills. Until then, the owners keep their
-     * keys, and a next runner finds the state of the former copy. Returns false if the copy was given up.
+     * keys, and a next runner finds the state of the former copy. Returns where the steps begin, or null if the copy was given up.
      */
-    private boolean awaitSnapshot(Copy copy, Checkpoint start, StoredLink stored) throws IOException, CopyFailure {
-        String slots = SlotCopies.text(start.copyNumbers());
+    private @Nullable Checkpoint awaitSnapshot(Copy copy, Checkpoint first, StoredLink stored) throws IOException, CopyFailure {
         if (lineage.isEmpty()) {
             // a shard that had no slots for a while has a state that is out of date
-            stored.write(new State(copy.number(), "", 0, 0, servers.known(), slots, "", ""));
+            stored.write(new State(copy.number(), "", 0, 0, servers.known(), SlotCopies.text(first.copyNumbers()), "", ""));
         }
-        SnapshotCheck check = new SnapshotCheck(new LeftOut(plan.leaveOut()), services.databases(target), () -> closed || copy.isClosed());
+        SnapshotCheck check = new SnapshotCheck(target, new LeftOut(plan.leaveOut()), services.databases(target), () -> closed || copy.isClosed());
         if (!check.run(Objects.requireNonNull(copy.snapshot()))) {
-            return false;
+            return null;
         }
+        Checkpoint start = first.only(check.slots());
         incomplete = true;
         lineage.adopt(copy);
-        stored.write(new State(copy.number(), "", 0, 0, servers.known(), slots, "", lineage.text()));
-        return true;
+        stored.write(new State(copy.number(), "", 0, 0, servers.known(), SlotCopies.text(start.copyNumbers()), "", lineage.text()));
+        return start;
     }
 
     private Owners owners(Copy copy) {

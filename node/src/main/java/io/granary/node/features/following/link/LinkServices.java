@@ -11,6 +11,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.replication.replicas.Acknowledgements;
+import io.granary.node.shared.TravellingState;
 import io.granary.node.system.Clock;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.keyspace.StandaloneDatabases;
@@ -30,7 +31,7 @@ import java.util.function.Supplier;
 public record LinkServices(
         Supplier<ClusterView> view, Supplier<CommandTable<NodeCall>> table, Supplier<BackgroundCommands> commands,
         Acknowledgements acknowledgements, NodeConnector nodes, Supplier<ByteBufAllocator> allocator, Configuration configuration, Clock clock, Faults faults, NodeLog log,
-        Following following, ReplicationLog history, Supplier<DispatchServices> dispatch) {
+        Following following, ReplicationLog history, Supplier<DispatchServices> dispatch, TravellingState travelling) {
 
     private static final int LEASE_MS = 250;
     private static final int LEASE_POLL_MS = 2;

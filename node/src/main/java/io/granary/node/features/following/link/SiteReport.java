@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param pair empty if its cluster belongs to no pair
  * @param state as {@link SiteState#text}, or {@link #NONE}
  * @param nodes all nodes of its site
- * @param version that of its shared document
+ * @param version changes with what a standby gets from its shared document
  * @param id its replication ID
  * @param offset the end of its log
  * @param slots those that it surely owns: none unless it is a primary that holds its lease
@@ -65,7 +65,7 @@ record SiteReport(
                 "state:" + (site == null || state == null ? NONE : state.text()),
                 "loss:" + (loss == null ? "" : loss.text()),
                 "nodes:" + Server.text(nodes),
-                "version:" + following.shared().version(),
+                "version:" + services.travelling().version(),
                 "id:" + services.history().ids().id(),
                 "offset:" + services.history().offset(),
                 "slots:" + slots);
