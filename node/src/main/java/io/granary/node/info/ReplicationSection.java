@@ -1,6 +1,7 @@
 package io.granary.node.info;
 
 import io.granary.node.config.LongSetting;
+import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.info.InfoWriter.Part;
 import io.granary.node.replication.ReplicaFigures;
 import io.granary.node.replication.Replication;
@@ -53,6 +54,7 @@ public final class ReplicationSection implements InfoSection {
         replicas(out);
         tooSlow(out);
         history(out);
+        distant(out);
     }
 
     /** The fields that only a replica has, as genRedisInfoString in server.c of Redis 7.4. */
@@ -106,6 +108,16 @@ public final class ReplicationSection implements InfoSection {
             int colon = name.lastIndexOf(':');
             out.parts("slow_slave" + index++, Part.of("ip", name.substring(0, colon)), Part.of("port", name.substring(colon + 1)),
                     Part.of("waiting_bytes", slow.getValue()));
+        }
+    }
+
+    /** From these fields, a standby computes whether its copy fits. */
+    private void distant(InfoWriter out) {
+        OutputBufferLimits.Limit limit = replicas.distantLimit();
+        if (limit != null) {
+            out.field("distant_limit_hard", limit.hard())
+                    .field("distant_limit_soft", limit.soft())
+                    .field("distant_limit_seconds", limit.softSeconds());
         }
     }
 

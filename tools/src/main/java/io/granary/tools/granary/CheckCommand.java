@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -69,6 +70,8 @@ final class CheckCommand implements Callable<Integer> {
         if (backup > 0) {
             facts.put("backupAgeSeconds", backupAge);
         }
+        Optional<LongestBreak> longestBreak = LongestBreak.of(survey);
+        longestBreak.ifPresent(known -> facts.put("breakSeconds", known.seconds()));
         HotKeyReport hotKeys = hotKeysSeconds == 0 ? null : HotKeyReport.measure(survey, options.access(), hotKeysSeconds);
         if (hotKeys != null) {
             facts.put("hotKeys", hotKeys.facts());
@@ -84,6 +87,7 @@ final class CheckCommand implements Callable<Integer> {
         if (backup > 0 && findings.stream().noneMatch(finding -> finding.kind() == Kind.BACKUP_OLD)) {
             screen.say("The last backup is " + StatusCommand.uptime(backupAge) + " old");
         }
+        longestBreak.map(LongestBreak::text).ifPresent(screen::say);
         // with a primary down, its slots come back when it starts
         if (survey.reachable() && findings.stream().anyMatch(finding -> REPAIRED.contains(finding.kind()))) {
             screen.say(survey.command("fix", "") + " repairs the slots; with --dry-run it only shows its plan");

@@ -61,7 +61,8 @@ final class Backlog {
             return;
         }
         boolean old = settings.backlogNanos() > 0 && clock.nanos() - links.emptySinceNanos() > settings.backlogNanos();
-        if (!old || !links.isEmpty() || !history.active() || history.recorded() || history.confirmed()) {
+        // the other site of a pair may return, and after its take-over the log holds the writes that never reached it
+        if (!old || condition.paired() || !links.isEmpty() || !history.active() || history.recorded() || history.confirmed()) {
             return;
         }
         keyspace.lockAll();

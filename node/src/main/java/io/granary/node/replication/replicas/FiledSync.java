@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A full sync that writes the snapshot to a file before sending it. It is for replicas that must know the length first, and is used
- * if {@code repl-diskless-sync} is off. A replica that connects while the file is written may still share it.
+ * A full sync that writes the snapshot to a file before sending it. It is for replicas that must know the length first, and for
+ * distant ones. It is also used if {@code repl-diskless-sync} is off. A replica that connects while the file is written may still share it.
  */
 final class FiledSync extends FullSync {
 

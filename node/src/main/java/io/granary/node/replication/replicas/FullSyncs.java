@@ -68,7 +68,7 @@ final class FullSyncs {
         }
         ReplicaLink first = waiting.stream().filter(link -> replicas.waitNanos(link) <= 0).findFirst()
                 .orElse(waiting.getFirst());
-        return waiting.stream().filter(link -> link.terms().filtered() == first.terms().filtered()
+        return waiting.stream().filter(link -> link.terms().filtered() == first.terms().filtered() && link.terms().distant() == first.terms().distant()
                 && link.terms().standaloneServer() == first.terms().standaloneServer()).toList();
     }
 
@@ -88,7 +88,7 @@ final class FullSyncs {
     private boolean streams(List<ReplicaLink> group) {
         boolean wanted = replicas.settings().diskless() || group.stream().anyMatch(link -> link.terms().filtered())
                 || group.stream().allMatch(link -> link.terms().snapshotOnly());
-        return wanted && group.stream().allMatch(link -> link.terms().endMark());
+        return wanted && group.stream().allMatch(link -> link.terms().endMark() && !link.terms().distant());
     }
 
     private void begin(List<ReplicaLink> group) {

@@ -27,6 +27,7 @@ final class ReplicaCapabilities {
     private boolean snapshotOnly;
     private boolean filtered;
     private boolean backup;
+    private boolean distant;
     private int standaloneServer = RdbForm.NO_SERVER;
     private volatile boolean movesSlots;
     private volatile boolean hidesImports;
@@ -174,6 +175,18 @@ final class ReplicaCapabilities {
 
     void backup(boolean on) {
         backup = on;
+    }
+
+    /**
+     * Whether the line to the replica may be slow: {@code distant}. All that follows the answer to PSYNC is then compressed
+     * ({@link Compression}). The snapshot goes through a file, so that the line does not delay other snapshots.
+     */
+    boolean distant() {
+        return distant;
+    }
+
+    void distant(boolean on) {
+        distant = on;
     }
 
     /** Whether the snapshot shall contain no keys: {@code rdb-filter-only} includes only the parts that it names. */

@@ -200,6 +200,7 @@ public final class ReplicaCommands {
                 case "capa" -> terms.capability(call.request().toText(i + 1));
                 case "rdb-only" -> terms.snapshotOnly(oneOrZero(call, i + 1));
                 case "backup" -> terms.backup(oneOrZero(call, i + 1));
+                case "distant" -> terms.distant(oneOrZero(call, i + 1));
                 case "rdb-filter-only" -> filter(terms, call.request().toText(i + 1));
                 case "version" -> terms.version(call.request().toText(i + 1));
                 case "ack" -> {

@@ -209,7 +209,9 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     }
 
     boolean timedOut(long timeoutNanos) {
-        return phase == Phase.ONLINE && !silent && replicas.nanos() - heardNanos > timeoutNanos;
+        // a distant replica sends newlines while it receives its snapshot
+        boolean speaks = phase == Phase.ONLINE || phase == Phase.SENDING && terms.distant();
+        return speaks && !silent && replicas.nanos() - heardNanos > timeoutNanos;
     }
 
     @Override
@@ -298,6 +300,13 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         return ByteBufUtil.writeAscii(channel.alloc(), text);
     }
 
+    /** The answer to PSYNC has been written. */
+    private void answered() {
+        if (terms.distant()) {
+            channel.pipeline().addLast(new Compression(replicas::nanos));
+        }
+    }
+
     // ---- partial sync ----
 
     /** Continues from the offset of the replica. Call this on its event loop. */
@@ -307,6 +316,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         // at once, because no further bytes may follow for a while
         channel.writeAndFlush(
                 ascii(terms.renames() ? "+CONTINUE " + historyId + "\r\n" : "+CONTINUE\r\n"), channel.voidPromise());
+        answered();
         phase = Phase.ONLINE;
         replicas.changed();
         sender.start();
@@ -328,6 +338,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
             }
             if (!silent) {
                 channel.writeAndFlush(ascii("+FULLRESYNC " + historyId + ' ' + offset + "\r\n"), channel.voidPromise());
+                answered();
             }
         });
     }
@@ -400,6 +411,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
                 file.release();
                 return;
             }
+            heardNanos = replicas.nanos();
             phase = Phase.SENDING;
             channel.write(ascii("$" + file.length() + "\r\n"), channel.voidPromise());
             sendFile(file, 0);

@@ -6,6 +6,7 @@ import io.granary.node.client.ClientSession;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
+import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.SourceAddress;
 import io.granary.node.replication.LogReader;
@@ -116,6 +117,11 @@ public final class Replicas {
     /** The connected replicas, in the order in which they have connected. Continuous backups are not among them. */
     public List<ReplicaLink> links() {
         return List.of(links.replicas());
+    }
+
+    /** How many bytes may wait for a distant replica; null if none is connected. */
+    public OutputBufferLimits.@Nullable Limit distantLimit() {
+        return Arrays.stream(links.all()).anyMatch(link -> link.terms().distant()) ? settings.output() : null;
     }
 
     /** The offsets that the replicas have acknowledged. */

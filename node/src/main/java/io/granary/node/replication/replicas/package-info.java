@@ -18,7 +18,8 @@
  * full sync.
  *
  * <p>A client that says {@code REPLCONF backup 1} is a continuous backup. It gets what a replica gets, and its output has the same limits.
- * But it is no replica: it is not counted, not waited for and not shown ({@code ReplicaLinks}).
+ * But it is no replica: it is not counted, not waited for and not shown ({@code ReplicaLinks}). A standby in another region also says
+ * {@code REPLCONF distant 1}. It gets its snapshot from a file, and everything compressed ({@code Compression}).
  *
  * <p>While a command such as WAIT blocks, the further requests of its client wait, too ({@code Suspension.block}).
  */

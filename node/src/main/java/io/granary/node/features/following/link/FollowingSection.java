@@ -70,7 +70,8 @@ final class FollowingSection implements InfoSection {
                 .field("following_lag_ms", lagIsKnown ? links.stream().mapToLong(LinkStatus::lagMs).max().orElse(Lag.UNKNOWN) : Lag.UNKNOWN)
                 .field("following_problem", problem == null ? "" : problem.replaceAll("[\r\n]", " "));
         if (plan.isOfPair()) {
-            out.field("following_complete_up_to_ms", watch.completeUpToMs());
+            out.field("following_complete_up_to_ms", watch.completeUpToMs())
+                    .field("following_break_seconds", links.stream().mapToLong(LinkStatus::breakSeconds).min().orElse(Reserve.UNKNOWN));
         }
     }
 

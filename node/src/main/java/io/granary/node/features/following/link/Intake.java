@@ -11,6 +11,7 @@ import io.granary.node.replication.Handshake.Wish;
 import io.granary.resp.RequestEncoder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -44,12 +45,15 @@ final class Intake implements AutoCloseable {
     private final Lineage lineage;
     private final Folder folder;
     private final Lag lag;
+    private final Reserve reserve = new Reserve();
     private final Thread thread;
     private volatile @Nullable Copy copy;
     private volatile @Nullable ByteConnection connection;
     /** Whether the upstream has answered PSYNC. Redis begins a snapshot only when a waiting replica has been silent for some seconds. */
     private volatile boolean greeted;
     private volatile boolean streams;
+    /** When the latest snapshot began to arrive. */
+    private volatile long snapshotNanos;
     private volatile @Nullable String problem;
     /** How long to wait before the next copy; 0 if the present one continues. */
     private volatile long newCopyWaitMs;
@@ -122,40 +126,42 @@ final class Intake implements AutoCloseable {
             greeted = false;
             connection = upstream;
             long askedNanos = services.clock().nanos();
+            boolean compressed = introduce(upstream);
             Step answer = greet(upstream, continues && known != null ? new Wish(known.id(), known.log().end() + 1, false)
                     : new Wish(null, -1, false));
             greeted = true;
-            Copy present;
-            if (answer instanceof Step.FullSync(String id, long offset)) {
-                lineage.admit(primary, id);
-                present = copies.begin(id, offset);
-                lag.told(offset, askedNanos);
-                copy = present;
-                problem = null;
-                Thread.ofVirtual().name("follow-keys").start(() -> present.keysTotal(servers.keys()));
-                receiveSnapshot(upstream, present);
-            } else {
-                present = Objects.requireNonNull(known);
-                if (answer instanceof Step.Continue(String id) && id != null) {
-                    if (!present.hasAllSent()) {
-                        copy = null;
-                        throw new IOException("the source has failed over together with the node that followed it: the copy begins again");
-                    }
-                    present.rename(id);
+            try (ReadableByteChannel stream = compressed ? new Decompression(upstream) : upstream) {
+                Copy present;
+                if (answer instanceof Step.FullSync(String id, long offset)) {
+                    lineage.admit(primary, id);
+                    present = copies.begin(id, offset);
+                    lag.told(offset, askedNanos);
+                    receiveSnapshot(stream, present);
+                } else {
+                    present = Objects.requireNonNull(known);
+                    proceed(present, answer);
                 }
-                services.log().notice("Following " + name() + " from offset " + present.log().end() + " on");
+                problem = null;
+                streams = true;
+                receiveLog(stream, present);
             }
-            problem = null;
-            streams = true;
-            receiveLog(upstream, present);
         }
+    }
+
+    private void proceed(Copy present, Step answer) throws IOException {
+        if (answer instanceof Step.Continue(String id) && id != null) {
+            if (!present.hasAllSent()) {
+                copy = null;
+                throw new IOException("the source has failed over together with the node that followed it: the copy begins again");
+            }
+            present.rename(id);
+        }
+        services.log().notice("Following " + name() + " from offset " + present.log().end() + " on");
     }
 
     /** Speaks as a replica does, up to the answer to PSYNC. */
     private Step greet(ByteConnection upstream, Wish wish) throws IOException {
-        Login login = new Login(plan.username(), plan.password());
-        Handshake handshake = new Handshake(new Introduction(login, NO_PORT, ""), wish);
-        introduce(upstream, login);
+        Handshake handshake = new Handshake(new Introduction(login(), NO_PORT, ""), wish);
         upstream.send(handshake.opening());
         while (true) {
             Step step = handshake.answered(upstream.line(LINE_BYTES_MAX));
@@ -171,28 +177,38 @@ final class Intake implements AutoCloseable {
         }
     }
 
-    /** Asks a node of Granary not to count this connection as a replica, as for backups. Other servers answer with an error. */
-    private static void introduce(ByteConnection upstream, Login login) throws IOException {
+    private Login login() {
+        return new Login(plan.username(), plan.password());
+    }
+
+    /**
+     * Asks a node of Granary not to count this connection as a replica, as for backups. Other servers answer with an error. A standby also
+     * says that it is distant. Returns whether the upstream will compress what it sends.
+     */
+    private boolean introduce(ByteConnection upstream) throws IOException {
+        Login login = login();
         if (!login.isEmpty()) {
             upstream.send(login.request());
             upstream.line(LINE_BYTES_MAX);
         }
-        upstream.send(RequestEncoder.encode("REPLCONF", "backup", "1"));
-        upstream.line(LINE_BYTES_MAX);
+        boolean distant = plan.isOfPair();
+        upstream.send(distant ? RequestEncoder.encode("REPLCONF", "backup", "1", "distant", "1") : RequestEncoder.encode("REPLCONF", "backup", "1"));
+        return upstream.line(LINE_BYTES_MAX).equals("+OK") && distant;
     }
 
-    private void receiveSnapshot(ByteConnection upstream, Copy present) throws IOException {
+    private void receiveSnapshot(ReadableByteChannel upstream, Copy present) throws IOException {
+        copy = present;
+        problem = null;
+        Thread.ofVirtual().name("follow-keys").start(() -> present.keysTotal(servers.keys()));
         ReceivedSnapshot snapshot = Objects.requireNonNull(present.snapshot());
-        String announcement = upstream.line(LINE_BYTES_MAX);
-        while (announcement.isEmpty()) {
-            announcement = upstream.line(LINE_BYTES_MAX);
-        }
+        String announcement = ReceivedSnapshot.announcement(upstream);
         services.log().notice("Copying the data of " + name() + " at offset " + present.log().end());
+        snapshotNanos = services.clock().nanos();
         snapshot.receive(announcement, upstream, disk());
         present.snapshotArrived();
     }
 
-    private void receiveLog(ByteConnection upstream, Copy present) throws IOException {
+    private void receiveLog(ReadableByteChannel upstream, Copy present) throws IOException {
         acknowledge();
         ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
         FreeDisk disk = disk();
@@ -234,10 +250,13 @@ final class Intake implements AutoCloseable {
     private void poll() {
         Copy present = copy;
         long askedNanos = services.clock().nanos();
-        long offset = servers.poll();
-        if (present != null && offset >= 0) {
-            present.earlierRunnersEnded(offset);
-            lag.told(offset, askedNanos);
+        Primary primary = servers.poll();
+        if (primary != null) {
+            reserve.told(primary, askedNanos);
+            if (present != null) {
+                present.earlierRunnersEnded(primary.end());
+                lag.told(primary.end(), askedNanos);
+            }
         }
         if (servers.isShuttingDown()) {
             acknowledge();
@@ -285,14 +304,24 @@ final class Intake implements AutoCloseable {
         return streams;
     }
 
-    /** Why nothing arrives from the upstream; null if something does. */
+    /** Why nothing arrives from the upstream, or why the snapshot will not arrive in time; otherwise null. */
     @Nullable String problem() {
-        return problem;
+        String reason = problem;
+        Copy present = copy;
+        ReceivedSnapshot snapshot = present == null ? null : present.snapshot();
+        return reason != null || present == null || snapshot == null ? reason
+                : reserve.overflow(present.log().end(), snapshot.received(), snapshot.expected(), services.clock().nanos() - snapshotNanos);
+    }
+
+    /** As {@link Reserve#breakSeconds}. */
+    long breakSeconds() {
+        return reserve.breakSeconds();
     }
 
     @Override
     public void close() {
         closed = true;
+        servers.close();
         thread.interrupt();
         ByteConnection open = connection;
         if (open != null) {

@@ -296,7 +296,7 @@ final class Link implements AutoCloseable {
         String upstream = servers.present().toString();
         if (now == null) {
             return new LinkStatus(name(), upstream, Phase.CONNECTING, 0, -1, 0, 0, 0, -1, 0, Lag.UNKNOWN, firstProblem(null), 0, null,
-                    isHeld(), incomplete);
+                    isHeld(), incomplete, Reserve.UNKNOWN);
         }
         CopySteps steps = now.steps();
         ReceivedSnapshot snapshot = now.copy().snapshot();
@@ -305,7 +305,7 @@ final class Link implements AutoCloseable {
                 name(), upstream, now.offset() < 0 ? Phase.COPYING : Phase.FOLLOWING, steps == null ? 0 : steps.keys(),
                 now.copy().keysTotal(), snapshot == null ? 0 : snapshot.received(), snapshot == null ? 0 : snapshot.expected(),
                 bytesPerSecond, now.offset(), end, intake.streams() ? lag.ms(end, now.offset(), services.clock().nanos()) : Lag.UNKNOWN,
-                firstProblem(steps), now.repetitions(), now.repetitionReason(), isHeld(), incomplete);
+                firstProblem(steps), now.repetitions(), now.repetitionReason(), isHeld(), incomplete, intake.breakSeconds());
     }
 
     /** Why the link stands still. A problem with the upstream comes first. */

@@ -22,11 +22,12 @@ import org.jspecify.annotations.Nullable;
  * @param newCopyReason why it had to do so the last time, or null
  * @param held whether the link waits for the operator to allow a new copy
  * @param incomplete whether reads can miss keys, because a snapshot is not loaded to its end
+ * @param breakSeconds how long the connection may be lost without a new copy; -1 if that is not known
  */
 record LinkStatus(
         String link, String upstream, Phase phase, long keys, long keysTotal, long bytes, long bytesTotal, long bytesPerSecond, long offset,
         long upstreamOffset, long lagMs, @Nullable String problem, int newCopies, @Nullable String newCopyReason, boolean held,
-        boolean incomplete) {
+        boolean incomplete, long breakSeconds) {
 
     private static final long UNKNOWN = -1;
 
@@ -61,6 +62,7 @@ record LinkStatus(
                 .put("newCopyReason", newCopyReason)
                 .put("held", held)
                 .put("incomplete", incomplete)
+                .put("breakSeconds", breakSeconds)
                 .toString();
     }
 }

@@ -1,12 +1,15 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.Pair;
+import io.granary.node.features.following.Site;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.NodeConnection;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** Connections to the nodes of the other site. They stay open, because a new one with TLS and a login takes four round trips. */
 final class OtherSite implements AutoCloseable {
@@ -21,6 +24,12 @@ final class OtherSite implements AutoCloseable {
     OtherSite(Pair pair, LinkServices services) {
         this.pair = pair;
         this.services = services;
+    }
+
+    /** The upstream of a plan; null if it is no site of a pair. */
+    static @Nullable OtherSite of(FollowPlan plan, LinkServices services) {
+        Site site = services.following().site();
+        return plan.isOfPair() && site != null ? new OtherSite(site.pair(), services) : null;
     }
 
     Pair pair() {

@@ -1,6 +1,5 @@
 package io.granary.node.features.following.link;
 
-import io.granary.node.network.ByteConnection;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.rdb.RdbReader;
 import java.io.IOException;
@@ -16,6 +15,7 @@ import java.nio.file.Path;
 final class ReceivedSnapshot implements AutoCloseable {
 
     private static final int PIECE_BYTES = 256 * 1024;
+    private static final int LINE_BYTES_MAX = 4096;
     private static final String STREAMED = "$EOF:";
     private static final int MARK_BYTES = 40;
 
@@ -50,11 +50,31 @@ final class ReceivedSnapshot implements AutoCloseable {
     // ---- the thread that receives
 
     /**
+     * Reads the line before the snapshot: its length ({@code $<length>}), or the mark at its end ({@code $EOF:<40 characters>}). Until the
+     * snapshot begins, the upstream sends empty lines.
+     */
+    static String announcement(ReadableByteChannel upstream) throws IOException {
+        StringBuilder line = new StringBuilder();
+        ByteBuffer next = ByteBuffer.allocate(1);
+        while (line.length() <= LINE_BYTES_MAX) {
+            upstream.read(next.clear());
+            char letter = (char) (next.get(0) & 0xff);
+            if (letter == '\n' && !line.isEmpty()) {
+                return line.toString();
+            }
+            if (letter != '\n' && letter != '\r') {
+                line.append(letter);
+            }
+        }
+        throw new IOException("no snapshot, but a line of more than " + LINE_BYTES_MAX + " bytes");
+    }
+
+    /**
      * Receives the whole snapshot.
      *
-     * @param announcement the line before it: its length ({@code $<length>}), or the mark at its end ({@code $EOF:<40 characters>})
+     * @param upstream throws an exception at its end
      */
-    void receive(String announcement, ByteConnection upstream, FreeDisk room) throws IOException {
+    void receive(String announcement, ReadableByteChannel upstream, FreeDisk room) throws IOException {
         if (announcement.startsWith(STREAMED) && announcement.length() == STREAMED.length() + MARK_BYTES) {
             receiveToMark(announcement.substring(STREAMED.length()).getBytes(StandardCharsets.ISO_8859_1), upstream, room);
         } else if (announcement.matches("\\$\\d{1,18}")) {
@@ -69,7 +89,7 @@ final class ReceivedSnapshot implements AutoCloseable {
         }
     }
 
-    private void receiveCounted(ByteConnection upstream, FreeDisk room) throws IOException {
+    private void receiveCounted(ReadableByteChannel upstream, FreeDisk room) throws IOException {
         ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
         while (received < expected) {
             piece.clear().limit((int) Math.min(PIECE_BYTES, expected - received));
@@ -79,7 +99,7 @@ final class ReceivedSnapshot implements AutoCloseable {
     }
 
     /** The upstream sends nothing after the mark before it gets an acknowledgement. So the mark is the last that arrives. */
-    private void receiveToMark(byte[] mark, ByteConnection upstream, FreeDisk room) throws IOException {
+    private void receiveToMark(byte[] mark, ReadableByteChannel upstream, FreeDisk room) throws IOException {
         ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
         ByteBuffer end = ByteBuffer.wrap(mark);
         while (true) {

@@ -102,7 +102,7 @@ public final class Runner implements AutoCloseable {
     private void poll() throws IOException {
         FollowPlan latest = plan;
         if (latest == null || !runs(latest)) {
-            topology = null;
+            closeTopology();
             reasonToWait = null;
             keepOnly(Set.of());
             if (latest != null) {
@@ -114,6 +114,7 @@ public final class Runner implements AutoCloseable {
         filesLeft = true;
         UpstreamTopology present = topology;
         if (present == null || !latest.equals(followed)) {
+            closeTopology();
             keepOnly(Set.of());
             reasonToWait = latest.isOfPair() ? null : recovery.reasonToWait(latest);
             if (reasonToWait != null) {
@@ -161,6 +162,14 @@ public final class Runner implements AutoCloseable {
             if (!latest.isOfPair()) {
                 recovery.poll(latest, links.values().stream().map(Link::servers).toList());
             }
+        }
+    }
+
+    private void closeTopology() {
+        UpstreamTopology former = topology;
+        topology = null;
+        if (former != null) {
+            former.close();
         }
     }
 
@@ -291,6 +300,7 @@ public final class Runner implements AutoCloseable {
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
+        closeTopology();
         links.values().forEach(Link::leave);
     }
 }

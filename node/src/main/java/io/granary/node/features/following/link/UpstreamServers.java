@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * The primary that is followed, and its replicas. If the primary fails, one of them takes its place, and continues its replication log. The
  * runner knows them from INFO.
  */
-final class UpstreamServers {
+final class UpstreamServers implements AutoCloseable {
 
     private static final int KNOWN_MAX = 32;
     private static final int ANSWER_MS = 2000;
@@ -84,10 +84,15 @@ final class UpstreamServers {
             return facts.getOrDefault("master_replid", "");
         }
 
+        /** The end of its log. */
+        long end() {
+            return number("master_repl_offset");
+        }
+
         /** Up to which offset it has the history with a replication ID; -1 if it does not know the ID. */
         long endOf(String history) {
             if (history.equals(id())) {
-                return number("master_repl_offset");
+                return end();
             }
             return history.equals(facts.get("master_replid2")) ? Math.max(0, number("second_repl_offset") - 1) : -1;
         }
@@ -97,7 +102,8 @@ final class UpstreamServers {
             return !history.equals(id()) && endOf(history) >= 0;
         }
 
-        private long number(String field) {
+        /** A field of INFO; 0 if it is missing. */
+        long number(String field) {
             String text = facts.getOrDefault(field, "");
             return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
         }
@@ -105,6 +111,8 @@ final class UpstreamServers {
 
     private final FollowPlan plan;
     private final LinkServices services;
+    /** Null unless the upstream is the other site of a pair. */
+    private final @Nullable OtherSite otherSite;
     /** The server that the upstream, or the operator, has named as the primary. It need not know the replication ID of the copy. */
     private volatile Server named;
     /** The present primary first. */
@@ -120,6 +128,7 @@ final class UpstreamServers {
     UpstreamServers(FollowPlan plan, UpstreamShard shard, LinkServices services) {
         this.plan = plan;
         this.services = services;
+        otherSite = OtherSite.of(plan, services);
         named = shard.servers().getFirst();
         known = List.copyOf(shard.servers());
     }
@@ -197,26 +206,35 @@ final class UpstreamServers {
         throw new IOException("no primary of the source was found (" + String.join("; ", reasons) + ")");
     }
 
-    /** Asks the present primary for its replicas. Returns the end of its log, or -1 if it does not answer. */
-    long poll() {
-        Server primary = present();
+    /** Asks the present primary for its replicas and the end of its log. Returns null if it does not answer as a primary. */
+    @Nullable Primary poll() {
+        Server server = present();
         shuttingDown = false;
-        try (NodeConnection connection = open(primary, plan, services)) {
-            Map<String, String> facts = facts(connection.order(ANSWER_MS, "INFO"));
-            if ("master".equals(facts.get("role"))) {
-                remember(new Primary(primary, facts));
+        try {
+            Map<String, String> facts = otherSite == null ? pollServer(server) : facts(otherSite.order(server, "INFO", "server", "replication"));
+            if (isPrimary(facts)) {
                 shuttingDown = facts.containsKey("shutdown_in_milliseconds");
-                long end = Long.parseLong(facts.getOrDefault("master_repl_offset", "-1"));
-                if (end == 0) {
-                    // the runner cannot keep a byte back from an empty log (see Intake). WAIT adds a GETACK to it
-                    connection.ask(ANSWER_MS, RequestEncoder.encode("WAIT", Integer.toString(Integer.MAX_VALUE), "1"));
-                }
-                return end;
+                return remember(new Primary(server, facts));
             }
         } catch (IOException _) {
             // the connection that carries the log fails as well
         }
-        return -1;
+        return null;
+    }
+
+    private Map<String, String> pollServer(Server server) throws IOException {
+        try (NodeConnection connection = open(server, plan, services)) {
+            Map<String, String> facts = facts(connection.order(ANSWER_MS, "INFO"));
+            if (isPrimary(facts) && "0".equals(facts.get("master_repl_offset"))) {
+                // the runner cannot keep a byte back from an empty log (see Intake). WAIT adds a GETACK to it
+                connection.ask(ANSWER_MS, RequestEncoder.encode("WAIT", Integer.toString(Integer.MAX_VALUE), "1"));
+            }
+            return facts;
+        }
+    }
+
+    private static boolean isPrimary(Map<String, String> facts) {
+        return "master".equals(facts.get("role")) && facts.containsKey("master_repl_offset");
     }
 
     /** Whether the last poll has found that the primary waits for its replicas before it ends. */
@@ -317,5 +335,12 @@ final class UpstreamServers {
             }
         }
         return null;
+    }
+
+    @Override
+    public void close() {
+        if (otherSite != null) {
+            otherSite.close();
+        }
     }
 }

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Which primaries the upstream has, and which slots each of them owns. The upstream is asked once a second. */
-final class UpstreamTopology {
+final class UpstreamTopology implements AutoCloseable {
 
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int ANSWER_MS = 2000;
@@ -32,6 +32,8 @@ final class UpstreamTopology {
 
     private final FollowPlan plan;
     private final LinkServices services;
+    /** Null unless the upstream is the other site of a pair. */
+    private final @Nullable OtherSite otherSite;
     private final Set<Server> known = new LinkedHashSet<>();
     private long askedNanos;
     private boolean asking;
@@ -60,6 +62,7 @@ final class UpstreamTopology {
     UpstreamTopology(FollowPlan plan, LinkServices services, List<Server> earlier) {
         this.plan = plan;
         this.services = services;
+        otherSite = OtherSite.of(plan, services);
         known.add(new Server(plan.host(), plan.port()));
         known.addAll(earlier);
         askedNanos = services.clock().nanos() - PERIOD_NANOS;
@@ -131,17 +134,26 @@ final class UpstreamTopology {
     }
 
     private Members ask(Server server) throws IOException {
+        if (otherSite != null) {
+            UpstreamServers.requireActiveSite(UpstreamServers.facts(otherSite.order(server, "INFO", "following")), services);
+            return Members.of(otherSite.order(server, "CLUSTER", "NODES"), server);
+        }
         try (NodeConnection connection = services.nodes().openServer(
                 server.address(), plan.tls(), new Login(plan.username(), plan.password()))) {
-            if (plan.isOfPair()) {
-                UpstreamServers.requireActiveSite(UpstreamServers.facts(connection.order(ANSWER_MS, "INFO", "following")), services);
-            } else if (!connection.order(ANSWER_MS, "INFO", "cluster").contains("cluster_enabled:1")) {
+            if (!connection.order(ANSWER_MS, "INFO", "cluster").contains("cluster_enabled:1")) {
                 // this may be a replica: the link finds the primary
                 return new Members(List.of(UpstreamShard.only(known())), Set.of(), Set.of());
             }
             Members members = Members.of(connection.order(ANSWER_MS, "CLUSTER", "NODES"), server);
             requireOther(members.shards(), server);
             return members;
+        }
+    }
+
+    @Override
+    public void close() {
+        if (otherSite != null) {
+            otherSite.close();
         }
     }
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class FollowingSectionTest {
 
     private static LinkStatus link(String upstream, Phase phase, long lagMs, @Nullable String problem) {
-        return new LinkStatus(upstream, upstream, phase, 0, 0, 0, 0, 0, 0, 0, lagMs, problem, 0, null, false, false);
+        return new LinkStatus(upstream, upstream, phase, 0, 0, 0, 0, 0, 0, 0, lagMs, problem, 0, null, false, false, Reserve.UNKNOWN);
     }
 
     @Test
