@@ -52,7 +52,7 @@ final class Reserve {
 
     /** How long a break may last without a new copy, or {@link #UNKNOWN}. */
     synchronized long breakSeconds() {
-        return samples.size() < 2 ? UNKNOWN : (long) Math.min(BREAK_SECONDS_MAX, number("repl_backlog_size") / bytesPerSecond());
+        return samples.size() < 2 ? UNKNOWN : (long) Math.min((double) BREAK_SECONDS_MAX, number("repl_backlog_size") / bytesPerSecond());
     }
 
     /**
