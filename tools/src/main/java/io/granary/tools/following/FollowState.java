@@ -6,6 +6,7 @@ import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +56,11 @@ public record FollowState(String source, String phase, boolean tls, String user,
 
     private static long number(JsonNode link, String field) {
         return link.path(field).asLong(-1);
+    }
+
+    /** Empty if the cluster belongs to no pair. */
+    public Optional<PairState> pair() {
+        return document.has("pair") ? Optional.of(PairState.of(document.get("pair"))) : Optional.empty();
     }
 
     /** Whether the cluster has a source, and refuses writes of clients. */

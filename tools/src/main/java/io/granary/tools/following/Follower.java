@@ -69,6 +69,50 @@ public final class Follower implements AutoCloseable {
         }
     }
 
+    /**
+     * Makes the cluster the standby of another one, or gives a pair new addresses and logins.
+     *
+     * @param there how the cluster reaches the other one
+     * @param here how the other one reaches this cluster
+     */
+    public void pair(Order there, Order here, Access longTimeout) throws IOException {
+        List<Object> request = new ArrayList<>(List.of(request("PAIR", there.source(), there)));
+        List<Object> back = List.of(request("STANDBY", here.source(), here));
+        request.addAll(back.subList(2, back.size()));
+        try (Links links = new Links(longTimeout)) {
+            links.call(nodes.getFirst(), request.toArray());
+        } catch (ErrorReply refusal) {
+            throw "ERR syntax error".equals(refusal.getMessage())
+                    ? new IOException("node " + nodes.getFirst() + " cannot belong to a pair. All nodes of both sites need Granary 0.3.0 or later")
+                    : refusal;
+        }
+    }
+
+    /** Lets a site accept writes that has restarted, and that the other site has not confirmed. */
+    public void open() throws IOException {
+        call(nodes.getFirst(), "CLUSTER", "FOLLOW", "OPEN");
+    }
+
+    /** What a take-over without the other site would lose at this moment. */
+    public JsonNode checkLoss(Access longTimeout) throws IOException {
+        return lost(longTimeout, "CHECK");
+    }
+
+    /**
+     * Takes over without the other site. Returns what was lost.
+     *
+     * @param incomplete whether slots may lack keys
+     */
+    public JsonNode takeOverLost(boolean incomplete, Access longTimeout) throws IOException {
+        return lost(longTimeout, incomplete ? "INCOMPLETE" : "COMPLETE");
+    }
+
+    private JsonNode lost(Access longTimeout, String word) throws IOException {
+        try (Links links = new Links(longTimeout)) {
+            return JSON.readTree(links.call(nodes.getFirst(), "CLUSTER", "FOLLOW", "LOST", word).text());
+        }
+    }
+
     /** Asks a node what a take-over from these primaries would find. Nodes of the last release cannot tell. */
     public Findings check(Order order, List<Address> primaries, Access longTimeout) throws IOException {
         List<JsonNode> replies = new ArrayList<>();

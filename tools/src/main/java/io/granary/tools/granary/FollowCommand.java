@@ -50,6 +50,11 @@ final class FollowCommand implements Callable<Integer> {
     @Mixin
     private SourceLogin login = new SourceLogin();
 
+    @Option(names = "--standby",
+            description = "keep NEW as a standby of the Granary cluster OLD, for another region. For two clusters that form a pair already, "
+                    + "renew their addresses and their login")
+    private boolean standby;
+
     @Option(names = "--standalone-server", paramLabel = "N",
             description = "copy into the Nth standalone server of the cluster, which has 16 databases; 1 is that of the first "
                     + "standalone-port")
@@ -81,6 +86,9 @@ final class FollowCommand implements Callable<Integer> {
         }
         requireReachable(old.address(), survey);
         Access access = login.access(old, tls, options.access().timeoutMs());
+        if (standby) {
+            return standby(old.address(), access, survey).run(dryRun);
+        }
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("ok", true);
         facts.put("source", old.address().toString());
@@ -94,6 +102,18 @@ final class FollowCommand implements Callable<Integer> {
         facts.put("ok", ok);
         options.screen().print(facts);
         return ok ? ExitCode.OK : ExitCode.FAILED;
+    }
+
+    /** The sites of a pair have the same users, so the login at the standby is the default for the active site. */
+    private NewStandby standby(Address old, Access given, Survey survey) {
+        Usage.require(options.spec(), standaloneServer == 0 && leaveOut.isEmpty(),
+                "a standby gets all keys, so --standby excludes --standalone-server and --leave-out");
+        Access here = options.access();
+        Access there = given.password() == null ? new Access(here.user(), here.password(), given.tls(), given.timeoutMs()) : given;
+        Survey active = Survey.spreadingFrom(List.of(old.resolved()), there);
+        Address address = words.size() > 1 ? options.uri(words.getLast()).address() : survey.primaries().getFirst().address();
+        requireReachable(address, active);
+        return new NewStandby(options, limits, new NewStandby.Side(old, there, active), new NewStandby.Side(address, here, survey));
     }
 
     /** The nodes connect to the address that the user has typed. */

@@ -1,12 +1,15 @@
 package io.granary.tools.granary;
 
+import io.granary.node.shared.SharedUsers;
 import io.granary.tools.following.FollowState;
 import io.granary.tools.following.Follower;
+import io.granary.tools.following.PairState;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -22,7 +25,7 @@ final class FollowingCommand implements Callable<Integer> {
     @Parameters(arity = "0..2", paramLabel = "HOST:PORT", description = ClusterOptions.ANY_NODE)
     private List<String> node = List.of();
 
-    @Option(names = "--stop", description = "end the copy or the following. The cluster keeps the keys that it has, and accepts writes")
+    @Option(names = "--stop", description = "end the copy, the following or the pair. The cluster keeps the keys that it has, and accepts writes")
     private boolean stop;
 
     @Option(names = "--discard", description = "with --stop: delete the copied keys")
@@ -32,6 +35,10 @@ final class FollowingCommand implements Callable<Integer> {
             description = "replace the keys of the cluster with those of an old server that has restarted or lost changes")
     private boolean copyAgain;
 
+    @Option(names = "--open",
+            description = "let the active site of a pair accept writes after a restart, although it cannot ask whether its standby has taken over")
+    private boolean open;
+
     @Mixin
     private ClusterOptions options = new ClusterOptions();
 
@@ -39,11 +46,16 @@ final class FollowingCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Usage.require(options.spec(), stop || !discard, "--discard needs --stop");
         Usage.require(options.spec(), !(stop && copyAgain), "--stop and --copy-again exclude each other");
+        Usage.require(options.spec(), !(open && (stop || copyAgain)), "--open excludes --stop and --copy-again");
         Screen screen = options.screen();
         try (Follower follower = new Follower(options.cluster(node).members(), options.access())) {
             FollowState state = follower.state();
+            PairState pair = state.pair().orElse(null);
+            if (open) {
+                return open(follower, pair);
+            }
             if (stop) {
-                return stop(follower, state);
+                return pair == null ? stop(follower, state) : leave(follower, pair);
             }
             if (copyAgain) {
                 return copyAgain(follower, state);
@@ -51,6 +63,9 @@ final class FollowingCommand implements Callable<Integer> {
             if (screen.json()) {
                 screen.print(state.document());
                 return ExitCode.OK;
+            }
+            if (pair != null) {
+                return new PairReport(screen, name()).tell(state, pair) ? ExitCode.OK : ExitCode.UNHEALTHY;
             }
             if (state.phase().equals("none")) {
                 screen.say("The cluster follows no server");
@@ -63,12 +78,44 @@ final class FollowingCommand implements Callable<Integer> {
             if (!state.incompleteSources().isEmpty()) {
                 screen.say("Until the copy is complete, reads can miss keys of " + String.join(", ", state.incompleteSources()));
             }
-            FollowState now = new CopyProgress(follower, screen, node.isEmpty() ? "" : String.join(":", node)).await();
+            FollowState now = new CopyProgress(follower, screen, name()).await();
             screen.say(screen.good("The cluster follows " + now.source()) + ": " + CopyProgress.lag(now));
             now.newCopies().forEach(reason -> screen.warn("granary: " + reason));
             now.problems().forEach(problem -> screen.warn("granary: " + problem));
             return now.problems().isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY;
         }
+    }
+
+    private String name() {
+        return String.join(":", node);
+    }
+
+    private int open(Follower follower, @Nullable PairState pair) throws IOException {
+        if (pair == null || pair.isStandby() || pair.isClosed()) {
+            throw new IOException(pair == null ? "the cluster belongs to no pair"
+                    : pair.other() + " is the active site. If it is lost: " + Suggestion.of("take-over", name(), "--lost"));
+        }
+        if (pair.isUnconfirmed()) {
+            options.consent().require(options.screen(), "Accept writes here? If " + pair.other()
+                    + " has taken over, both sites write until they reach each other, and this one loses these writes.");
+        }
+        follower.open();
+        options.screen().print(Map.of("ok", true));
+        options.screen().say("This site accepts writes");
+        return ExitCode.OK;
+    }
+
+    private int leave(Follower follower, PairState pair) throws IOException {
+        if (discard) {
+            throw new IOException("a site of a pair keeps its keys. Leave out --discard, and then use FLUSHALL");
+        }
+        options.consent().require(options.screen(), "End the pair with " + pair.other() + "? " + (pair.isActive()
+                ? "That site gets no more changes." : "This site accepts writes then, and nothing keeps that site from doing so, too.")
+                + " For a new pair, the standby has to be empty.");
+        follower.stop(false);
+        options.screen().print(Map.of("ok", true, "source", pair.other()));
+        options.screen().say("The cluster belongs to no pair any more. To end the login of the other site: ACL DELUSER " + SharedUsers.PAIR);
+        return ExitCode.OK;
     }
 
     private int copyAgain(Follower follower, FollowState state) throws IOException {

@@ -1,0 +1,61 @@
+package io.granary.tools.granary;
+
+import io.granary.tools.following.FollowState;
+import io.granary.tools.following.PairState;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Says what a site of a pair does, and what it knows of the other site. */
+final class PairReport {
+
+    private final Screen screen;
+    private final String node;
+
+    /** @param node a node of the site, for commands that the user can type */
+    PairReport(Screen screen, String node) {
+        this.screen = screen;
+        this.node = node;
+    }
+
+    /** Returns whether all is well. */
+    boolean tell(FollowState state, PairState pair) {
+        List<String> problems = new ArrayList<>();
+        if (!pair.problem().isEmpty()) {
+            problems.add("the other site does not answer: " + pair.problem());
+        }
+        if (pair.isStandby()) {
+            tellStandby(state, pair);
+            problems.addAll(state.problems());
+        } else if (pair.isActive()) {
+            boolean followed = pair.otherState().equals("standby");
+            screen.say(screen.good("This site is active") + (followed ? ", and " + pair.other() + " is its standby" : ""));
+            if (pair.otherState().equals("closed")) {
+                problems.add(pair.other() + " is closed. To make it the standby: " + rejoin(pair.other(), pair));
+            } else if (!followed && !pair.otherState().isEmpty() && pair.problem().isEmpty()) {
+                problems.add(pair.other() + " has not heard of the take-over yet");
+            }
+        } else if (pair.isClosed()) {
+            screen.say("This site is closed, because " + pair.other() + " has taken over");
+            problems.add("to make it the standby: " + rejoin(node, pair));
+        } else {
+            screen.say("This site has restarted. It refuses writes until " + pair.other() + " confirms that it has not taken over");
+            problems.add("if you know that it has not: " + Suggestion.of("following", node, "--open"));
+        }
+        problems.forEach(problem -> screen.warn("granary: " + problem));
+        return problems.isEmpty();
+    }
+
+    private void tellStandby(FollowState state, PairState pair) {
+        screen.say(screen.good("This site is the standby of " + pair.other()) + ": "
+                + (pair.completeUpToMs() == 0 ? "not complete yet" : "complete up to " + PairState.time(pair.completeUpToMs())));
+        if (!state.incompleteSources().isEmpty()) {
+            screen.say("Until the copy is complete, reads can miss keys of " + String.join(", ", state.incompleteSources()));
+        }
+        state.newCopies().forEach(reason -> screen.warn("granary: " + reason));
+    }
+
+    /** The command for a closed site. */
+    static String rejoin(String closed, PairState pair) {
+        return Suggestion.of("rejoin", closed, "--surplus", "surplus-" + pair.epoch());
+    }
+}
