@@ -66,7 +66,7 @@ record Features(List<NodeFeature> all, @Nullable SourcedKeys sourcedKeys, @Nulla
         return new FollowingFeature(base.clustered(), followed, new LinkServices(
                 peers.cluster()::view, node::table, node::background, copies.replicas().acknowledgements(), peers.nodes(), node::allocator,
                 base.configuration(), base.clock(), base.faults(), base.log(), following, storage.history(), node::services,
-                peers.agreement().travelling()), base.surroundings().disk());
+                peers.agreement().travelling()), copies.replicas().awaited(), base.surroundings().disk());
     }
 
     /** What applies the changes of another server that come over a connection. */

@@ -93,6 +93,13 @@ public final class Follower implements AutoCloseable {
         call(nodes.getFirst(), "CLUSTER", "FOLLOW", "OPEN");
     }
 
+    /** Makes this standby the active site, and the other site its standby. An error that does not begin with ERR leaves the result open. */
+    public JsonNode swapRoles(Access longTimeout) throws IOException {
+        try (Links links = new Links(longTimeout)) {
+            return JSON.readTree(links.call(nodes.getFirst(), "CLUSTER", "FOLLOW", "TAKEOVER").text());
+        }
+    }
+
     /** What a take-over without the other site would lose at this moment. */
     public JsonNode checkLoss(Access longTimeout) throws IOException {
         return lost(longTimeout, "CHECK");

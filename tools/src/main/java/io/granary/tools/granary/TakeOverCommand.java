@@ -7,6 +7,7 @@ import io.granary.tools.cluster.Survey;
 import io.granary.tools.following.Findings;
 import io.granary.tools.following.FollowState;
 import io.granary.tools.following.Follower;
+import io.granary.tools.following.PairState;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,7 +25,9 @@ import picocli.CommandLine.Parameters;
             "Lets a cluster take over from the server that it follows.",
             "The old server lets writes wait until the cluster has the last change, usually for less than a second. Then it refuses them "
                     + "and disconnects its clients, and the cluster accepts writes. No write is lost. If a step fails, the nodes undo the "
-                    + "others, also if this command was ended meanwhile."})
+                    + "others, also if this command was ended meanwhile.",
+            "At a standby, the two sites swap their roles: the old site becomes the standby, without a new copy. Writes are refused for "
+                    + "a moment, and none is lost. Once the old site is closed, the nodes complete the switch after any failure."})
 final class TakeOverCommand implements Callable<Integer> {
 
     private static final int LAG_MS_MAX = 1000;
@@ -47,6 +50,8 @@ final class TakeOverCommand implements Callable<Integer> {
         Survey survey = options.cluster(node).members();
         try (Follower follower = new Follower(survey, options.access())) {
             FollowState state = follower.state();
+            PairState pair = state.pair().orElse(null);
+            PlannedSwitch planned = pair == null ? null : new PlannedSwitch(follower, pair, options);
             if (!state.isActive()) {
                 throw new IOException(state.phase().equals("ended") ? "the cluster has taken over from " + state.source() + " already"
                         : "the cluster follows no server; granary follow OLD NEW begins it");
@@ -61,6 +66,10 @@ final class TakeOverCommand implements Callable<Integer> {
             // the limits of memory groups apply to the copied keys only from now on
             limits.check(survey, options).requireNoExcess();
             requireShortLag(follower);
+            if (planned != null) {
+                planned.run();
+                return ExitCode.OK;
+            }
             try {
                 tell(state.source(), follower.takeOver(writersStopped, options.patientAccess()));
             } catch (ErrorReply failure) {

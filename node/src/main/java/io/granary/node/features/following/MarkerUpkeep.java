@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Deletes the markers on this node when the plan has ended and all nodes know this. Before that, another node may have to go on, and needs
  * them: without them it would begin a new copy. The upkeep has a thread of its own as long as there is something to do.
+ *
+ * <p>The active site of a pair keeps them until the pair ends. Their deletion would fill the backlog, from which the other site is about to
+ * continue, and the runner still needs its record of the switch.
  */
 public final class MarkerUpkeep implements AutoCloseable {
 
@@ -108,7 +111,7 @@ public final class MarkerUpkeep implements AutoCloseable {
     private boolean sweep(FollowPlan present, BackgroundCommands deletions) throws InterruptedException {
         sweptPlan = present;
         boolean ended = present.hasEnded();
-        if (ended && !known.getAsBoolean()) {
+        if (ended && (present.isOfPair() || !known.getAsBoolean())) {
             return false;
         }
         long count = 0;

@@ -38,6 +38,7 @@ public final class Replicas {
     private final GoodReplicas good;
     private final WriteQuorumGate quorum;
     private final Backlog backlog;
+    private final AwaitedReplica awaited;
     private final PartialSyncs partialSyncs;
     private final FullSyncs fullSyncs;
     private final SlowReplicas slow = new SlowReplicas();
@@ -76,6 +77,7 @@ public final class Replicas {
                 parts.view(), parts.before(), links::replicas, requests, new QuorumQuestions(requests, this::ask, clock),
                 history, condition, parts.gate(), good, new EndedProcesses(new SourceAddress(configuration)), clock, log, configuration);
         backlog = new Backlog(history, links, settings, keyspace, condition, ids, clock, log);
+        awaited = new AwaitedReplica(history, backlog, settings, clock);
         partialSyncs = new PartialSyncs(history, log);
         fullSyncs = new FullSyncs(this, snapshots, ids::randomName);
         upkeep = new ReplicaUpkeep(links, settings, requests, fullSyncs, slow, counts, backlog, good, condition.processMemory(), clock, log);
@@ -132,6 +134,11 @@ public final class Replicas {
     /** The part that makes replies wait until enough replicas have the write. */
     public WriteQuorumGate quorum() {
         return quorum;
+    }
+
+    /** The part that keeps the log for a replica that has not connected yet. */
+    public AwaitedReplica awaited() {
+        return awaited;
     }
 
     /** The offset at which the log ends. */
@@ -199,6 +206,7 @@ public final class Replicas {
             return;
         }
         counts.partialBegun();
+        awaited.arrived(next - 1);
         link.goOn(place, history.ids().id());
     }
 
@@ -282,6 +290,7 @@ public final class Replicas {
     /** Called ten times a second, or once in an idle node, always on the same event loop. */
     public void tick() {
         upkeep.tick();
+        awaited.tick();
         quorum.look();
     }
 

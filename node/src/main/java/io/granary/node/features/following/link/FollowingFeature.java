@@ -8,6 +8,7 @@ import io.granary.node.features.following.Following;
 import io.granary.node.features.following.PlanChanges;
 import io.granary.node.info.InfoSection;
 import io.granary.node.problem.ProblemReport;
+import io.granary.node.replication.replicas.AwaitedReplica;
 import io.granary.persistence.disk.Disk;
 import io.granary.slots.command.Body;
 import io.granary.slots.command.Command;
@@ -24,12 +25,14 @@ public final class FollowingFeature implements NodeFeature {
     private final LinkServices services;
     private final Runner runner;
     private final SiteWatch watch;
+    private final AwaitedReplica awaited;
     private final FollowCommands commands;
     private final FollowingSection section;
 
-    public FollowingFeature(boolean clustered, FollowedCommand followed, LinkServices services, Disk disk) {
+    public FollowingFeature(boolean clustered, FollowedCommand followed, LinkServices services, AwaitedReplica awaited, Disk disk) {
         this.clustered = clustered;
         this.services = services;
+        this.awaited = awaited;
         following = services.following();
         PlanChanges plans = new PlanChanges(following, services.view(), services.nodes(), services.clock(), services.log());
         runner = new Runner(services, disk, services.configuration().directory().resolve("following"), following::inForce, plans::end);
@@ -39,6 +42,15 @@ public final class FollowingFeature implements NodeFeature {
         watch.onRound(document::heard);
         subcommands.put("SHARED", document::export);
         Body<NodeCall> reports = new LinkReports(runner, watch, services)::run;
+        SiteSwitch siteSwitch = new SiteSwitch(services, runner, watch, document, plans);
+        subcommands.put("SWITCH", new SwitchCommand(services, awaited)::run);
+        subcommands.put("TAKEOVER", call -> {
+            if (following.site() == null) {
+                reports.run(call);
+            } else {
+                siteSwitch.takeOver(call);
+            }
+        });
         commands = new FollowCommands(clustered, following, plans, followed,
                 call -> subcommands.getOrDefault(call.request().toText(2).toUpperCase(Locale.ROOT), reports).run(call));
         section = new FollowingSection(following, runner, watch, document);
@@ -72,6 +84,7 @@ public final class FollowingFeature implements NodeFeature {
     public void stop() {
         watch.close();
         runner.close();
+        awaited.release();
         following.close();
     }
 }

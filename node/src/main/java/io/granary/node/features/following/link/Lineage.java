@@ -64,7 +64,12 @@ final class Lineage {
 
     /** For {@link State#lineage}. */
     synchronized String text() {
-        return isEmpty() ? "" : id() + " " + floor;
+        return isEmpty() ? "" : text(id(), floor);
+    }
+
+    /** The same for keys that are those of a history at an offset. */
+    static String text(String id, long offset) {
+        return id + " " + offset;
     }
 
     /** Whether the cluster has no keys from this link. */

@@ -163,7 +163,15 @@ final class Link implements AutoCloseable {
             // no step is sent before a later runner would learn of this one
             receiver.write(new State(0, runner, 0, 0, List.of()));
             services.acknowledgements().awaitAll(REPLICAS_MS);
-            return state != null && state.isContinuable() ? Copy.resume(state, folder, runner, news) : null;
+            if (state == null || !state.isContinuable()) {
+                return null;
+            }
+            Copy resumed = Copy.resume(state, folder, runner, news);
+            if (last == null && plan.isOfPair()) {
+                // a planned switch has stored the state, and no runner has sent a step
+                resumed.earlierRunnersEnded(state.offset());
+            }
+            return resumed;
         }
     }
 
@@ -346,6 +354,18 @@ final class Link implements AutoCloseable {
     boolean hasReached(long offset) {
         PresentCopy now = present.get();
         return now != null && !now.copy().isClosed() && now.offset() >= Math.max(0, offset) && hasAllSlots();
+    }
+
+    /** Whether the owners have confirmed exactly the slots of a primary, up to a position of its log. Also after the end of the link. */
+    boolean hasConfirmed(SwitchPoint.Position end) {
+        PresentCopy now = present.get();
+        return now != null && now.copy().id().equals(end.id()) && now.offset() >= end.offset() && now.complete().equals(end.shard().slots());
+    }
+
+    /** The checkpoint up to which the owners have everything; null until the link has a copy. */
+    @Nullable Checkpoint checkpoint() {
+        PresentCopy now = present.get();
+        return now == null ? null : now.confirmed();
     }
 
     /** Whether the owners have all slots that belong to the upstream now. */

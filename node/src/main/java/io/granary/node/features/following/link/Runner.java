@@ -5,7 +5,6 @@ import io.granary.node.features.following.Site;
 import io.granary.node.features.following.link.StoredLink.State;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.persistence.disk.Disk;
-import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -15,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Runner implements AutoCloseable {
 
+    /** The name beside the stored links of what the runner knows about the whole upstream. */
+    static final String UPSTREAM = "-servers";
+
     private static final long PERIOD_MS = 200;
     private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long UNWANTED_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -36,6 +39,8 @@ public final class Runner implements AutoCloseable {
     private final TakeOverRecovery recovery;
     private final Signal news = new Signal();
     private final Thread thread = Thread.ofPlatform().daemon().name("follow").unstarted(this::run);
+    /** Held while links begin or end. */
+    private final ReentrantLock polling = new ReentrantLock();
     private volatile @Nullable FollowPlan plan;
     private volatile @Nullable UpstreamTopology topology;
     /** Why this node does not follow the upstream although it is the runner, or null. */
@@ -83,7 +88,12 @@ public final class Runner implements AutoCloseable {
         while (!closed) {
             try {
                 news.await(PERIOD_MS);
-                poll();
+                polling.lockInterruptibly();
+                try {
+                    poll();
+                } finally {
+                    polling.unlock();
+                }
                 failure = null;
             } catch (InterruptedException _) {
                 return;
@@ -232,7 +242,7 @@ public final class Runner implements AutoCloseable {
     }
 
     private StoredLink storedServers(int standaloneServer) {
-        return new StoredLink(services.commands().get(), Target.home(standaloneServer), "-servers");
+        return new StoredLink(services.commands().get(), Target.home(standaloneServer), UPSTREAM);
     }
 
     /** Ends the links with other names than these, and those that have ended by themselves. */
@@ -267,10 +277,24 @@ public final class Runner implements AutoCloseable {
         if (latest == null || !latest.isInForce() || all.isEmpty() || !isSettled()) {
             throw new IOException("this node does not follow all primaries of the source at this moment");
         }
-        if (latest.isOfPair()) {
-            throw Errors.err("The sites of a pair cannot swap their roles yet");
-        }
         return takeOver.run(latest, all, writersStopped);
+    }
+
+    /** What needs the keys to stay as they are. */
+    interface LastStep<T> {
+        T take(List<Link> ended) throws IOException;
+    }
+
+    /** Ends the links, and takes a step. If the plan is still in force after that, new links continue from their stored states. */
+    <T> T withoutLinks(LastStep<T> step) throws IOException {
+        polling.lock();
+        try {
+            List<Link> ended = List.copyOf(links.values());
+            keepOnly(Set.of());
+            return step.take(ended);
+        } finally {
+            polling.unlock();
+        }
     }
 
     /** Allows a new copy to each link that is held. Returns their number. */

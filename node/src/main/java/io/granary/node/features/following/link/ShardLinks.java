@@ -72,7 +72,8 @@ final class ShardLinks {
         }
     }
 
-    private static String newName(UpstreamShard shard, Set<String> used) {
+    /** The name for the link to a new shard. */
+    static String newName(UpstreamShard shard, Set<String> used) {
         if (!shard.isPart()) {
             return "";
         }

@@ -95,6 +95,11 @@ final class StoredLink implements AutoCloseable {
                 bytes(state.slots()), fields[6], bytes(state.last()), fields[7], bytes(state.lineage()));
     }
 
+    /** Deletes the states of all links. */
+    void deleteAll() throws IOException {
+        run(bytes("DEL"), key);
+    }
+
     /** Writes the state of a copy if it has changed, but not more often than once a second. */
     void update(long copyNumber, long nowNanos, Supplier<State> present) throws IOException {
         if (updated == null || updated.copyNumber() != copyNumber || nowNanos - updatedNanos > UPDATE_NANOS) {

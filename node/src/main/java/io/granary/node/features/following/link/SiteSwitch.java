@@ -1,0 +1,289 @@
+package io.granary.node.features.following.link;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeFlag;
+import io.granary.gossip.NodeView;
+import io.granary.node.dispatch.NodeCall;
+import io.granary.node.features.following.FollowPlan;
+import io.granary.node.features.following.Following;
+import io.granary.node.features.following.PlanChanges;
+import io.granary.node.features.following.Site;
+import io.granary.node.features.following.SiteState;
+import io.granary.node.features.following.link.StoredLink.State;
+import io.granary.node.features.following.link.SwitchPoint.Position;
+import io.granary.node.features.following.link.UpstreamServers.Server;
+import io.granary.resp.Frame;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.Errors;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Swaps the roles of the two sites of a pair. The runner of the standby, the <i>new site</i>, leads:
+ *
+ * <pre>
+ * 1. it checks that all nodes of the old site answer, and that the links are close to the ends of their logs
+ * 2. each node of the old site begins the next epoch, so it refuses writes. Each primary tells where its log ends
+ * 3. the new site takes the shared state; the links reach these offsets, and end
+ * 4. each owner of the new site checks its markers, and tells where its log ends. The runner stores this {@link SwitchPoint}
+ * 5. the new site begins the epoch, and accepts writes
+ * 6. the old site follows from the switch point on ({@link WayBack})
+ * </pre>
+ *
+ * <p>WHY THERE IS NO UNDO. A runner that opened the old site again would have to be sure that no other runner does step 5. So after step 2
+ * all runners go forward, and cannot disagree. Each step may be repeated, also by two runners at once. A runner of the new site that finds a
+ * node of the old site in the next epoch does steps 2 to 6. If it finds its own site active and the old one closed, it does step 6.
+ *
+ * <p>Writes pause from step 2 to step 5: for one and a half round trips of the line, or longer if the links are behind.
+ */
+final class SiteSwitch {
+
+    /** How long the links may take in step 1. Writes pause for about as long in step 3. */
+    private static final long LAG_MS = 1500;
+    /** After this time, step 3 asks for the offsets again. A primary of the old site may have failed. */
+    private static final long LAST_CHANGES_MS = 3000;
+    private static final int ANSWER_MS = 30_000;
+    private static final long TURN_MS = 5000;
+    private static final long REPLICAS_MS = 200;
+    private static final long POLL_NANOS = 500_000;
+    /** The name of the switch point beside the stored links. */
+    private static final String POINT = "-switch";
+
+    private final LinkServices services;
+    private final Following following;
+    private final Runner runner;
+    private final SiteWatch watch;
+    private final FollowedDocument document;
+    private final PlanChanges plans;
+    private final ReentrantLock turn = new ReentrantLock();
+    /** Why {@link #resume} has failed last. Guarded by {@link #turn}. */
+    private String logged = "";
+
+    SiteSwitch(LinkServices services, Runner runner, SiteWatch watch, FollowedDocument document, PlanChanges plans) {
+        this.services = services;
+        this.runner = runner;
+        this.watch = watch;
+        this.document = document;
+        this.plans = plans;
+        following = services.following();
+        watch.onRound(this::heard);
+    }
+
+    /** CLUSTER FOLLOW TAKEOVER at a site of a pair. */
+    void takeOver(NodeCall call) {
+        if (Answers.words(call) != 3) {
+            throw Errors.SYNTAX;
+        }
+        new Answers(services).atRunner(call, ANSWER_MS, () -> Frame.Bulk.of(run()));
+    }
+
+    /**
+     * Does all steps, and describes the result as JSON.
+     *
+     * @throws CommandException if nothing has changed
+     * @throws IOException if the old site may be closed. If it is, the runners complete the switch
+     */
+    private String run() throws IOException {
+        takeTurn();
+        try {
+            Site site = following.requireSite();
+            Round round = watch.latest();
+            if (following.state() != SiteState.STANDBY) {
+                throw Errors.err("This site is not the standby");
+            }
+            if (round == null) {
+                throw Errors.err("This node has not heard from the other site yet");
+            }
+            return swap(site, round.of(site), hasBegun(site, round));
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private void takeTurn() throws IOException {
+        try {
+            if (!turn.tryLock(TURN_MS, TimeUnit.MILLISECONDS)) {
+                throw new IOException("another switch has begun");
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", interrupted);
+        }
+    }
+
+    private static boolean hasBegun(Site site, Round round) {
+        return round.of(site).reports().stream().anyMatch(report -> report.epoch() == site.epoch() + 1);
+    }
+
+    /** @param begun whether a node of the old site has done step 2 */
+    private String swap(Site site, Round round, boolean begun) throws IOException {
+        long epoch = site.epoch() + 1;
+        try (OldSite old = new OldSite(site, epoch, services)) {
+            List<SwitchReport> asked = begun ? old.ask(round) : check(old, round);
+            long closingNanos = services.clock().nanos();
+            List<SwitchReport> closed = old.closeNodes(asked);
+            old.bringDocument(document, closed);
+            awaitLinks(closed, LAST_CHANGES_MS);
+            SwitchPoint point = runner.withoutLinks(links -> open(site, closed, links));
+            long waitedMs = TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - closingNanos);
+            try {
+                old.follow(closed.getFirst().site().server(), point);
+            } catch (IOException _) {
+                // the next round repeats this step
+            }
+            return new Json().put("epoch", epoch).put("waitedMs", waitedMs).toString();
+        }
+    }
+
+    /** Step 1. */
+    private List<SwitchReport> check(OldSite old, Round round) {
+        try {
+            List<SwitchReport> reports = old.ask(round);
+            ClusterView view = services.view().get();
+            if (!view.ok() || view.nodes().stream().anyMatch(node -> !view.ownedBy(node).isEmpty() && !isReachable(node))) {
+                throw new IOException("not each slot of this site has a primary that answers");
+            }
+            awaitLinks(reports, LAG_MS);
+            return reports;
+        } catch (IOException reason) {
+            throw Errors.err("Nothing has changed: " + reason.getMessage());
+        }
+    }
+
+    private static boolean isReachable(NodeView node) {
+        return node.is(NodeFlag.MYSELF) || node.linked() && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL);
+    }
+
+    private void awaitLinks(List<SwitchReport> reports, long timeoutMs) throws IOException {
+        long lateNanos = services.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        for (Position end : ends(reports)) {
+            while (runner.links().stream().noneMatch(link -> link.hasConfirmed(end))) {
+                if (services.clock().nanos() - lateNanos >= 0 || !runner.runs(following.plan())) {
+                    throw new IOException("the last changes of " + end.shard().primary() + " have not arrived in time");
+                }
+                LockSupport.parkNanos(POLL_NANOS);
+            }
+        }
+    }
+
+    private static List<Position> ends(List<SwitchReport> reports) {
+        return reports.stream().filter(SwitchReport::isOwner).map(SwitchReport::position).toList();
+    }
+
+    /** Steps 4 and 5. The links have ended, so none of them empties a slot for a new copy any more. */
+    private SwitchPoint open(Site site, List<SwitchReport> closed, List<Link> links) throws IOException {
+        List<Position> ends = ends(closed);
+        if (links.size() != ends.size() || !ends.stream().allMatch(end -> links.stream().anyMatch(link -> link.hasConfirmed(end)))) {
+            throw new IOException("the links have changed a moment ago");
+        }
+        long epoch = site.epoch() + 1;
+        // the markers that the old site still has come from its own clocks
+        long copyNumber = FollowPlan.copyNumberAt(closed.stream().mapToLong(SwitchReport::unixMs).max().orElseThrow());
+        SwitchPoint point = new SwitchPoint(copyNumber, ends, positions(site, links, closed.getFirst().tls()));
+        try (StoredLink stored = storedPoint()) {
+            stored.write(new State(epoch, "", 0, 0, List.of(), point.text(), "", ""));
+        }
+        services.acknowledgements().awaitAll(REPLICAS_MS);
+        if (!plans.enter(site.pair().id(), epoch, null)) {
+            throw new IOException("no other primary of this site has answered");
+        }
+        return point;
+    }
+
+    /** @param tls whether the old site uses the ports for TLS */
+    private List<Position> positions(Site site, List<Link> links, boolean tls) throws IOException {
+        ClusterView view = services.view().get();
+        List<Checkpoint> checkpoints = links.stream().map(Link::checkpoint).filter(Objects::nonNull).toList();
+        String[] request = SwitchCommand.request(site.pair().id(), site.epoch() + 1, "POSITION",
+                checkpoints.stream().map(each -> SlotCopies.text(each.copyNumbers())).collect(Collectors.joining(" ")),
+                checkpoints.stream().map(each -> LastSteps.text(each.previous(), view)).collect(Collectors.joining(" ")));
+        List<Position> positions = new ArrayList<>();
+        for (Map.Entry<NodeView, String> answer : SwitchCommand.askOwners(services, request).entrySet()) {
+            NodeView owner = answer.getKey();
+            Position end = Position.parse(answer.getValue());
+            if (!end.shard().slots().equals(view.ownedBy(owner))) {
+                throw new IOException("slots of " + owner.address() + " have moved a moment ago");
+            }
+            List<Server> servers = Stream.concat(Stream.of(owner), view.replicasOf(owner.id()).stream())
+                    .map(node -> Server.of(node.ip(), Integer.toString(node.toldPort(tls)))).filter(Objects::nonNull).toList();
+            positions.add(new Position(end.id(), end.offset(), new UpstreamShard(end.shard().id(), end.shard().slots(), servers)));
+        }
+        if (positions.stream().mapToInt(position -> position.shard().slots().size()).sum() != ClusterView.SLOTS) {
+            throw new IOException("not each slot of this site has a primary");
+        }
+        positions.sort(Comparator.comparing(position -> position.shard().id()));
+        return positions;
+    }
+
+    private StoredLink storedPoint() {
+        return new StoredLink(services.commands().get(), Target.CLUSTER_HOME, POINT);
+    }
+
+    // ---- after a failure
+
+    private void heard(Round round) {
+        Site site = following.site();
+        if (site != null && !turn.isLocked() && (site.isActive() ? !awaitsPoint(site, round).isEmpty() : hasBegun(site, round))) {
+            Thread.ofVirtual().name("follow-switch").start(() -> resume(round));
+        }
+    }
+
+    /** The nodes of an old site that waits for step 6. After a loss, it waits for an operator instead. */
+    private static List<SiteReport> awaitsPoint(Site site, Round round) {
+        return round.of(site).owners().stream()
+                .filter(report -> site.loss() == null && report.epoch() == site.epoch() && report.is(SiteState.CLOSED)).toList();
+    }
+
+    /** Goes on with a switch that this runner or an earlier one has begun. */
+    private void resume(Round round) {
+        if (!turn.tryLock()) {
+            return;
+        }
+        try {
+            Site site = following.requireSite();
+            if (site.isActive()) {
+                sendPoint(site, awaitsPoint(site, round));
+            } else if (following.state() == SiteState.STANDBY && hasBegun(site, round)) {
+                swap(site, round.of(site), true);
+            }
+            logged = "";
+        } catch (IOException reason) {
+            log(String.valueOf(reason.getMessage()));
+        } catch (CommandException refusal) {
+            log(refusal.text());
+        } catch (RuntimeException | Error fault) {
+            services.faults().report("the switch of the sites", fault);
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private void sendPoint(Site site, List<SiteReport> waiting) throws IOException {
+        if (waiting.isEmpty()) {
+            return;
+        }
+        try (StoredLink stored = storedPoint(); OldSite old = new OldSite(site, site.epoch(), services)) {
+            State found = stored.read();
+            if (found == null || found.copyNumber() != site.epoch()) {
+                throw new IOException("this site has lost its record of the switch, so " + site.pair().other() + " needs 'granary rejoin'");
+            }
+            old.follow(waiting.getFirst().server(), SwitchPoint.parse(found.slots()));
+        }
+    }
+
+    private void log(String reason) {
+        if (!reason.equals(logged)) {
+            logged = reason;
+            services.log().notice("The switch of the sites waits: " + reason);
+        }
+    }
+}
