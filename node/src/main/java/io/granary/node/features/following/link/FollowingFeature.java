@@ -53,7 +53,7 @@ public final class FollowingFeature implements NodeFeature {
         });
         commands = new FollowCommands(clustered, following, plans, followed,
                 call -> subcommands.getOrDefault(call.request().toText(2).toUpperCase(Locale.ROOT), reports).run(call));
-        section = new FollowingSection(following, runner, watch, document);
+        section = new FollowingSection(following, runner, watch, document, services.history());
     }
 
     @Override

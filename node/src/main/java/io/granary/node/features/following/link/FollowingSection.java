@@ -4,14 +4,17 @@ import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.Following;
 import io.granary.node.features.following.Site;
 import io.granary.node.features.following.SiteState;
+import io.granary.node.features.following.link.UpstreamServers.Primary;
 import io.granary.node.info.InfoSection;
 import io.granary.node.info.InfoWriter;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
+import io.granary.node.replication.ReplicationLog;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +30,10 @@ final class FollowingSection implements InfoSection {
     private final Runner runner;
     private final SiteWatch watch;
     private final FollowedDocument document;
+    private final ReplicationLog history;
 
-    FollowingSection(Following following, Runner runner, SiteWatch watch, FollowedDocument document) {
+    FollowingSection(Following following, Runner runner, SiteWatch watch, FollowedDocument document, ReplicationLog history) {
+        this.history = history;
         this.document = document;
         this.following = following;
         this.watch = watch;
@@ -56,7 +61,8 @@ final class FollowingSection implements InfoSection {
         Site site = following.site();
         if (site != null && state != null) {
             out.field("site_pair", site.pair().id()).field("site_state", state.text()).field("site_epoch", site.epoch())
-                    .field("site_other", site.pair().other());
+                    .field("site_other", site.pair().other()).field(Primary.FORMER_IDS, history.ids().former().stream()
+                            .map(former -> former.id() + "=" + former.end()).collect(Collectors.joining(",")));
         }
         FollowPlan plan = following.inForce();
         if (plan == null || !runner.runs(plan)) {

@@ -79,6 +79,9 @@ final class UpstreamServers implements AutoCloseable {
     /** A server with the role of a primary, and its reply to INFO. */
     record Primary(Server server, Map<String, String> facts) {
 
+        /** Only a site of a pair has this field. It names more IDs than master_replid2, because a shard may fail over twice during a cut. */
+        static final String FORMER_IDS = "site_former_replids";
+
         /** Its replication ID. */
         String id() {
             return facts.getOrDefault("master_replid", "");
@@ -93,6 +96,10 @@ final class UpstreamServers implements AutoCloseable {
         long endOf(String history) {
             if (history.equals(id())) {
                 return end();
+            }
+            String former = field(facts.getOrDefault(FORMER_IDS, ""), history);
+            if (former != null && former.matches("\\d{1,18}")) {
+                return Math.max(0, Long.parseLong(former) - 1);
             }
             return history.equals(facts.get("master_replid2")) ? Math.max(0, number("second_repl_offset") - 1) : -1;
         }

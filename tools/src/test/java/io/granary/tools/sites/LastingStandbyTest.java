@@ -1,0 +1,180 @@
+package io.granary.tools.sites;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.endurance.SimulatedServer;
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.shared.SharedUsers;
+import io.granary.node.simulation.Simulated;
+import io.granary.slots.Slot;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+
+/** A standby goes on through what happens to two sites in some months, and keeps its copy until it has a better one. */
+@Tag("system")
+class LastingStandbyTest extends TwoSites {
+
+    private static final int KEYS = 12;
+    /** Its slot belongs to the first of two shards. */
+    private static final String MOVING = "b";
+    private static final int MOVING_SLOT = Slot.of(MOVING.getBytes(StandardCharsets.US_ASCII));
+
+    private void pair() {
+        write();
+        granary("follow", eu.address(), us.address(), "--standby");
+        awaitEqual();
+    }
+
+    /** A change that is lost or repeated shows in the counters. */
+    private void write() {
+        IntStream.range(0, KEYS).forEach(i -> soon(() -> assertThat(eu.ask("INCR", "key:" + i)).containsOnlyDigits()));
+    }
+
+    private void awaitEqual() {
+        Map<String, String> wanted = eu.contents();
+        soon(() -> assertThat(us.contents()).isEqualTo(wanted));
+    }
+
+    /** Stands for a line on which the runner gets the log, but no timely answer about the owners of the slots. */
+    private void letRunnerSeeOwners(boolean sees) {
+        eu.running().forEach(server -> assertThat(eu.ask(server, "ACL", "SETUSER", SharedUsers.PAIR, (sees ? "+" : "-") + "cluster|nodes")).isEqualTo("OK"));
+    }
+
+    /** Writes more to the first shard than its backlog holds, while the line is down. */
+    private void overrunBacklog() {
+        line.cut();
+        line.reset();
+        IntStream.range(0, 4).forEach(i -> assertThat(eu.ask("SET", "{06S}large", Integer.toString(i).repeat(100_000))).isEqualTo("OK"));
+    }
+
+    private void restartOneByOne(Site site) {
+        for (SimulatedServer server : site.servers()) {
+            if (site.myself(server).isPrimary()) {
+                site.failOver(site.replicasOf(server).getFirst());
+            }
+            server.kill(false);
+            write();
+            server.start();
+            site.awaitWhole();
+        }
+    }
+
+    @Simulated
+    void bothSitesRestartNodeByNodeAndMoveSlots() {
+        start(new Shape(2, 1), new Shape(2, 1), "--appendonly", "yes");
+        eu.ask("SET", MOVING, "rests");
+        pair();
+
+        restartOneByOne(us);
+        restartOneByOne(eu);
+        eu.moveSlot(MOVING_SLOT, eu.owner(Slot.COUNT - 1));
+        us.moveSlot(0, us.owner(Slot.COUNT - 1));
+        write();
+        eu.ask("APPEND", MOVING, " no more");
+        eu.ask(eu.runner(), "ACL", "SETUSER", "late", "on", ">secret");
+
+        awaitEqual();
+        soon(() -> us.servers().forEach(server -> assertThat(us.ask(server, "AUTH", "late", "secret")).isEqualTo("OK")));
+    }
+
+    @Simulated
+    void theSitesKeepTheirOwnPasswordsAndChangeThem() {
+        start(new Shape(1, 0), new Shape(1, 0), "--requirepass", "first", "--masterauth", "first");
+        write();
+        granary("follow", "redis://:first@" + eu.address(), "redis://:first@" + us.address(), "--standby");
+
+        for (Site site : List.of(eu, us)) {
+            assertThat(site.ask(site.runner(), "CONFIG", "SET", "requirepass", "of " + site, "masterauth", "of " + site)).isEqualTo("OK");
+            site.logIn("of " + site);
+        }
+        line.reset();
+        write();
+        awaitEqual();
+
+        assertThat(eu.sum("stats", "sync_full")).isOne();
+        assertThat(us.ask(us.runner(), "AUTH", "of eu")).startsWith("WRONGPASS");
+    }
+
+    @Simulated
+    void theOldCopyServesReadsWhileTheNewOneArrives() {
+        start(new Shape(1, 0), new Shape(2, 0), "--repl-backlog-size", "16kb", "--rdbcompression", "no");
+        pair();
+        Map<String, String> old = us.contents();
+        overrunBacklog();
+        String noise = new Random(1).ints(200_000, 'a', 'z').mapToObj(Character::toString).collect(Collectors.joining());
+        eu.ask("SETRANGE", "{06S}large", 0, noise);
+        write();
+
+        line.bytesPerSecond(10_000);
+        line.heal();
+        soon(() -> assertThat(eu.sum("stats", "sync_full")).isEqualTo(2));
+        Pause.ms(3000);
+        assertThat(us.contents()).isEqualTo(old);
+
+        awaitEqual();
+    }
+
+    @Simulated
+    void aSlotThatHasMovedKeepsItsKeysUntilItsNextOwnerIsKnown() {
+        start(new Shape(2, 0), new Shape(1, 0), "--repl-backlog-size", "16kb");
+        eu.ask("SET", MOVING, "rests");
+        pair();
+        letRunnerSeeOwners(false);
+
+        eu.moveSlot(MOVING_SLOT, eu.owner(Slot.COUNT - 1));
+        soon(() -> assertThat(eu.ask(eu.runner(), "CLUSTER", "COUNTKEYSINSLOT", MOVING_SLOT)).isEqualTo("0"));
+        write();
+        awaitEqual();
+        assertThat(us.ask("GET", MOVING)).as("after the deletions in the log").isEqualTo("rests");
+
+        overrunBacklog();
+        line.heal();
+        soon(() -> assertThat(us.ask("EXISTS", "{06S}large")).isEqualTo("1"));
+        assertThat(us.ask("GET", MOVING)).as("after a snapshot without the slot").isEqualTo("rests");
+
+        letRunnerSeeOwners(true);
+        eu.ask("APPEND", MOVING, " no more");
+        awaitEqual();
+    }
+
+    @Simulated
+    void anActiveSiteThatReturnsEmptyLeavesTheCopyAlone() {
+        start(new Shape(2, 0), new Shape(1, 0), "--save", "");
+        eu.ask(eu.runner(), "ACL", "SETUSER", "shop", "on", ">secret");
+        pair();
+        Map<String, String> copy = us.contents();
+
+        eu.runner().kill(false);
+        eu.start();
+        soon(() -> assertThat(us.ask(us.runner(), "INFO", "following")).contains("may have lost its data"));
+        assertThat(us.contents()).as("after a primary has restarted without its keys").isEqualTo(copy);
+
+        eu.returnEmpty();
+        Pause.ms(5000);
+        assertThat(us.contents()).as("after the site was created anew").isEqualTo(copy);
+        assertThat(us.ask(us.runner(), "AUTH", "shop", "secret")).isEqualTo("OK");
+    }
+
+    @Simulated
+    void anOwnerThatReturnsEmptyToTheNextRunnerGetsAllItsSlots() {
+        start(new Shape(1, 0), new Shape(2, 0), "--save", "");
+        pair();
+        SimulatedServer runner = us.runner();
+        SimulatedServer owner = us.owner(Slot.COUNT - 1);
+        Pause.ms(2000);
+        write();
+        awaitEqual();
+
+        us.ask(runner, "SAVE");
+        runner.kill(false);
+        owner.kill(false);
+        us.start();
+
+        awaitEqual();
+    }
+}
