@@ -98,6 +98,11 @@ public final class MetricsPage {
         if (lagMs >= 0) {
             page.gauge("granary_following_lag_seconds", "How far the cluster is behind the server that it follows").add(lagMs / 1e3);
         }
+        String completeMs = figures.text("following_complete_up_to_ms");
+        if (!completeMs.isEmpty()) {
+            page.gauge("granary_standby_complete_timestamp_seconds", "The standby has all writes from before this time; 0 if it was never complete")
+                    .add(Long.parseLong(completeMs) / 1000);
+        }
     }
 
     /** The page names no keys, because it has no password. */

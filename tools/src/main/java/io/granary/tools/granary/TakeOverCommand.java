@@ -39,6 +39,12 @@ final class TakeOverCommand implements Callable<Integer> {
             description = "take over although the old server cannot refuse all writes; you have stopped the applications that write")
     private boolean writersStopped;
 
+    @Option(names = "--lost", description = "let a standby take over although the active site is gone. States what may be lost, and asks")
+    private boolean lost;
+
+    @Option(names = "--incomplete", description = "with --lost: take over although some slots may lack keys")
+    private boolean incomplete;
+
     @Mixin
     private MemoryOption limits = new MemoryOption();
 
@@ -47,8 +53,12 @@ final class TakeOverCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        Usage.require(options.spec(), lost || !incomplete, "--incomplete needs --lost");
         Survey survey = options.cluster(node).members();
         try (Follower follower = new Follower(survey, options.access())) {
+            if (lost) {
+                return new LostTakeOver(options, follower, String.join(":", node)).run(incomplete);
+            }
             FollowState state = follower.state();
             PairState pair = state.pair().orElse(null);
             PlannedSwitch planned = pair == null ? null : new PlannedSwitch(follower, pair, options);

@@ -11,7 +11,7 @@ class PairTest extends TwoSites {
     void aStandbyServesReadsAndNamesTheActiveSite() {
         start(new Shape(2, 0), new Shape(1, 0));
         eu.ask("SET", "before", "1");
-        granary("follow", eu.address(), us.address(), "--standby", "--timeout", "5");
+        granary("follow", eu.address(), us.address(), "--standby");
         assertThat(eu.ask("SET", "after", "2")).isEqualTo("OK");
         soon(() -> assertThat(us.contents()).hasSize(2).isEqualTo(eu.contents()));
         assertThat(us.ask("SET", "after", "3")).isEqualTo("READONLY This site is a standby. Write to " + eu.address());

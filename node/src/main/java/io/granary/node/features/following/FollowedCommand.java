@@ -166,7 +166,7 @@ public final class FollowedCommand {
         int first = firstDatabase(plan.standaloneServer());
         Steps steps = new Steps(
                 shared, own, new Marker(Objects.requireNonNull(shared.table().find("SET")), first),
-                () -> plan.equals(following.inForce()), first, plan.isOfPair());
+                following.takesSteps(plan), first, plan.isOfPair());
         StepStream stream = new StepStream(
                 shared, replicas, changes, own, steps, session.channel(), () -> announce.accept(session));
         connector.takeOver(session, stream, stream);

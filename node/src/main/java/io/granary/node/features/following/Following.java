@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -37,6 +39,7 @@ public final class Following implements AutoCloseable {
     /** Lets each change of the site start from the result of the last one. */
     private final ReentrantLock changing = new ReentrantLock();
     private volatile Known known = new Known(null, null, null);
+    private final AtomicInteger endsOfSteps = new AtomicInteger();
     private volatile boolean closed;
     /** The last confirmation, which may be for an epoch that this node does not have yet. A restart forgets it. */
     @GuardedBy("this")
@@ -100,6 +103,17 @@ public final class Following implements AutoCloseable {
     /** The node has loaded its data. {@code commands} makes what deletes markers. */
     public void start(Supplier<BackgroundCommands> commands) {
         upkeep.start(commands);
+    }
+
+    /** Whether the steps of a connection that begins now may still be applied. */
+    BooleanSupplier takesSteps(FollowPlan plan) {
+        int ends = endsOfSteps.get();
+        return () -> plan.equals(inForce()) && ends == endsOfSteps.get();
+    }
+
+    /** Refuses all further steps of the present connections. */
+    public void endSteps() {
+        endsOfSteps.incrementAndGet();
     }
 
     boolean isClosed() {

@@ -1,58 +1,62 @@
 package io.granary.node.features.following;
 
-import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.DispatchServices;
+import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
+import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.StripeLock;
 import java.io.IOException;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
 
-/** The {@link Marker markers} of this node's slots, as a planned switch checks and writes them. For one thread. */
-public final class SlotMarkers implements AutoCloseable {
+/** The {@link Marker}s of all slots of a cluster, as their owners have told them. */
+public final class SlotMarkers {
 
-    /** The position of a slot that belongs to a copy with the keys that it had before. It comes before all steps. */
-    public static final long KEPT = 1;
+    private final long[] copyNumbers = new long[Slot.COUNT];
+    private final long[] positions = new long[Slot.COUNT];
 
-    private final Keyspace keyspace;
-    private final BackgroundCommands commands;
-    private final Marker marker;
-
-    /** @param commands closed with this object */
-    public SlotMarkers(DispatchServices services, BackgroundCommands commands) {
-        this.commands = commands;
-        keyspace = services.keyspace();
-        marker = new Marker(Objects.requireNonNull(services.table().find("SET")), 0);
-    }
-
-    /** Whether a slot has a copy at least up to a position. */
-    public boolean has(int slot, long copyNumber, long position) throws IOException {
-        inSlot(slot, () -> marker.read(keyspace.store(0, slot)));
-        return marker.copyNumber() == copyNumber && marker.position() >= position;
-    }
-
-    /**
-     * Makes the keys of a slot the beginning of a copy. Returns whether the slot belongs to this copy now.
-     *
-     * @param unchanged whether the keys are still the right ones; asked while the lock of the slot is held
-     */
-    public boolean keep(int slot, long copyNumber, BooleanSupplier unchanged) throws IOException {
-        boolean[] kept = new boolean[1];
-        inSlot(slot, () -> {
-            marker.read(keyspace.store(0, slot));
-            kept[0] = marker.copyNumber() == copyNumber
-                    || marker.copyNumber() < copyNumber && unchanged.getAsBoolean() && marker.write(commands, slot, copyNumber, KEPT) == null;
-        });
-        return kept[0];
-    }
-
-    private void inSlot(int slot, Runnable step) throws IOException {
-        if (!commands.inSlot(slot, step)) {
-            throw new IOException("slot " + slot + " cannot be changed at this moment");
+    /** The markers of some slots of this node: a line {@code slot copy position} for each slot that has one. */
+    public static String text(DispatchServices services, SlotSet slots) throws IOException {
+        Keyspace keyspace = services.keyspace();
+        Marker marker = new Marker(Objects.requireNonNull(services.table().find("SET")), 0);
+        StringBuilder text = new StringBuilder();
+        for (int slot : slots.toArray()) {
+            StripeLock lock = keyspace.lock(slot);
+            try {
+                lock.lock();
+            } catch (HeldLongException _) {
+                throw new IOException("a script is busy");
+            }
+            try {
+                SlotStore store = keyspace.storeIfPresent(0, slot);
+                if (store != null) {
+                    marker.read(store);
+                    text.append(slot).append(' ').append(marker.copyNumber()).append(' ').append(marker.position()).append('\n');
+                }
+            } finally {
+                lock.unlock();
+            }
         }
+        return text.toString();
     }
 
-    @Override
-    public void close() {
-        commands.close();
+    /** Adds what {@link #text} has written. */
+    public void add(String text) {
+        text.lines().map(line -> line.split(" ")).forEach(words -> {
+            int slot = Integer.parseInt(words[0]);
+            copyNumbers[slot] = Long.parseLong(words[1]);
+            positions[slot] = Long.parseLong(words[2]);
+        });
+    }
+
+    /** The number of the copy in a slot; 0 if it has none, or is being emptied. */
+    public long copyNumber(int slot) {
+        return positions[slot] == Marker.CLEARING ? 0 : copyNumbers[slot];
+    }
+
+    /** Whether a slot has lost a step of a copy, and has got no later copy. */
+    public boolean lacks(int slot, long copyNumber, long position) {
+        return copyNumbers[slot] < copyNumber || copyNumbers[slot] == copyNumber && positions[slot] < position;
     }
 }

@@ -36,11 +36,15 @@ public final class FollowingFeature implements NodeFeature {
         following = services.following();
         PlanChanges plans = new PlanChanges(following, services.view(), services.nodes(), services.clock(), services.log());
         runner = new Runner(services, disk, services.configuration().directory().resolve("following"), following::inForce, plans::end);
-        watch = new SiteWatch(services, () -> 0);
+        watch = new SiteWatch(services, runner.completeness()::upToMs);
+        watch.onRound(runner.completeness()::heard);
         Map<String, Body<NodeCall>> subcommands = new HashMap<>(new PairCommands(services, plans, watch).subcommands());
         FollowedDocument document = new FollowedDocument(services);
         watch.onRound(document::heard);
         subcommands.put("SHARED", document::export);
+        LostSite lost = new LostSite(services, plans, runner, watch);
+        subcommands.put("LOST", lost::lost);
+        subcommands.put("MARKERS", lost::markers);
         Body<NodeCall> reports = new LinkReports(runner, watch, services)::run;
         SiteSwitch siteSwitch = new SiteSwitch(services, runner, watch, document, plans);
         subcommands.put("SWITCH", new SwitchCommand(services, awaited)::run);

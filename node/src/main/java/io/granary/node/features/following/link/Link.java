@@ -345,6 +345,18 @@ final class Link implements AutoCloseable {
         return now != null && now.copy().id().equals(id);
     }
 
+    /** What the owners have confirmed; null until they have a whole snapshot. Also after the end of the link. */
+    @Nullable Applied applied() {
+        PresentCopy now = present.get();
+        return now == null || now.offset() < 0 ? null : new Applied(now.copy().id(), now.confirmed());
+    }
+
+    /** The end of the log that has arrived; -1 if the link has nothing that the owners could get without the upstream. */
+    long arrived() {
+        PresentCopy now = present.get();
+        return now == null || !now.copy().isContinuable() ? -1 : now.copy().log().end();
+    }
+
     /** Whether the link has ended by itself. */
     boolean hasEnded() {
         return thread.getState() == Thread.State.TERMINATED;

@@ -35,6 +35,7 @@ public final class Runner implements AutoCloseable {
 
     private final LinkServices services;
     private final Folder folder;
+    private final Completeness completeness;
     private final TakeOver takeOver;
     private final TakeOverRecovery recovery;
     private final Signal news = new Signal();
@@ -69,6 +70,7 @@ public final class Runner implements AutoCloseable {
     public Runner(LinkServices services, Disk disk, Path folder, Supplier<@Nullable FollowPlan> inForce, Predicate<FollowPlan> end) {
         this.services = services;
         this.folder = new Folder(disk, folder);
+        completeness = new Completeness(services);
         Decision decision = new Decision(services, inForce, end, () -> closed);
         recovery = new TakeOverRecovery(services, decision, () -> closed);
         takeOver = new TakeOver(services, decision, recovery, () -> closed);
@@ -113,6 +115,7 @@ public final class Runner implements AutoCloseable {
         FollowPlan latest = plan;
         if (latest == null || !runs(latest)) {
             closeTopology();
+            completeness.forget();
             reasonToWait = null;
             keepOnly(Set.of());
             if (latest != null) {
@@ -122,6 +125,9 @@ public final class Runner implements AutoCloseable {
         }
         wantedNanos = services.clock().nanos();
         filesLeft = true;
+        if (latest.isOfPair()) {
+            completeness.advance(latest, links.values());
+        }
         UpstreamTopology present = topology;
         if (present == null || !latest.equals(followed)) {
             closeTopology();
@@ -258,6 +264,10 @@ public final class Runner implements AutoCloseable {
     /** Whether this node is the runner of a plan that is in force. */
     boolean runs(@Nullable FollowPlan latest) {
         return latest != null && latest.isInForce() && services.view().get().isMine(Target.home(latest.standaloneServer()));
+    }
+
+    Completeness completeness() {
+        return completeness;
     }
 
     /** The links of this node; empty if it is not the runner. */

@@ -4,9 +4,9 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.following.Following;
+import io.granary.node.features.following.KeptSlots;
 import io.granary.node.features.following.Site;
 import io.granary.node.features.following.SiteState;
-import io.granary.node.features.following.SlotMarkers;
 import io.granary.node.features.following.link.SwitchPoint.Position;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.replication.replicas.AwaitedReplica;
@@ -131,7 +131,7 @@ final class SwitchCommand {
         }
         Position end = keepLog(id, epoch);
         // after the position: a node that loses data from now on also loses its history, so the old site keeps its keys
-        try (SlotMarkers markers = new SlotMarkers(services.dispatch().get(), services.commands().get())) {
+        try (KeptSlots markers = new KeptSlots(services.dispatch().get(), services.commands().get())) {
             for (int slot : end.shard().slots().toArray()) {
                 if (!markers.has(slot, copyNumbers[slot], lastSteps[slot])) {
                     throw new IOException("slot " + slot + " lacks changes of the other site");

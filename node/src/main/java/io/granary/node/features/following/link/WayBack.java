@@ -2,9 +2,9 @@ package io.granary.node.features.following.link;
 
 import io.granary.gossip.ClusterView;
 import io.granary.node.features.following.Following;
+import io.granary.node.features.following.KeptSlots;
 import io.granary.node.features.following.Pair;
 import io.granary.node.features.following.SiteState;
-import io.granary.node.features.following.SlotMarkers;
 import io.granary.node.features.following.link.StoredLink.State;
 import io.granary.node.features.following.link.SwitchPoint.Position;
 import io.granary.node.features.following.link.UpstreamServers.Server;
@@ -74,7 +74,7 @@ final class WayBack {
             names.add(name);
             SlotSet slots = position.shard().slots().and(kept);
             long[] lastSteps = new long[Slot.COUNT];
-            slots.forEach(slot -> lastSteps[slot] = SlotMarkers.KEPT);
+            slots.forEach(slot -> lastSteps[slot] = KeptSlots.KEPT);
             try (StoredLink link = stored(name)) {
                 // one snapshot is cheaper than a copy of each slot
                 link.write(new State(point.copyNumber(), slots.isEmpty() ? "" : position.id(), position.offset(), 0, shard(position).servers(),
@@ -107,7 +107,7 @@ final class WayBack {
         int[] slots = point.closed().stream().filter(this::hasHistory).map(position -> position.shard().slots())
                 .reduce(SlotSet.EMPTY, SlotSet::plus).and(view.ownedBy(view.myself())).toArray();
         BitSet kept = new BitSet();
-        try (SlotMarkers markers = new SlotMarkers(services.dispatch().get(), services.commands().get())) {
+        try (KeptSlots markers = new KeptSlots(services.dispatch().get(), services.commands().get())) {
             // downwards, because LastSteps takes the lowest of several slots with the same position for the last one
             for (int i = slots.length - 1; i >= 0; i--) {
                 kept.set(slots[i], markers.keep(slots[i], point.copyNumber(), () -> isClosed(id, epoch)));

@@ -1,0 +1,118 @@
+package io.granary.tools.sites;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.granary.node.endurance.SimulatedServer;
+import io.granary.node.simulation.Simulated;
+import io.granary.tools.granary.Run;
+import java.io.IOException;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+
+/** {@code take-over --lost} states its loss, and the old site is closed when it hears of it. */
+@Tag("system")
+class LostSiteTest extends TwoSites {
+
+    private static final int KEYS = 20;
+
+    private void pair(Shape ofEu, Shape ofUs, String... directives) {
+        start(ofEu, ofUs, directives);
+        write("copied");
+        granary("follow", eu.address(), us.address(), "--standby");
+    }
+
+    private void write(String prefix) {
+        IntStream.range(0, KEYS).forEach(i -> assertThat(eu.ask("SET", prefix + ":" + i, i)).isEqualTo("OK"));
+    }
+
+    private long completeUpTo() throws IOException {
+        return new ObjectMapper().readTree(us.ask(us.runner(), "CLUSTER", "FOLLOW", "STATUS")).at("/pair/completeUpTo").asLong();
+    }
+
+    /** Returns a time up to which the standby is complete, and that is after all writes. */
+    private long awaitComplete() {
+        long nowMs = System.currentTimeMillis();
+        soon(() -> assertThat(completeUpTo()).isGreaterThan(nowMs));
+        return nowMs;
+    }
+
+    @Simulated
+    void aSiteThatIsCutOffWritesUntilItHearsOfTheTakeOver() throws IOException {
+        pair(new Shape(2, 0), new Shape(1, 0));
+        Run refused = us.granary("take-over", us.address(), "--lost");
+        assertThat(refused.code()).isNotZero();
+        assertThat(refused.err()).contains(eu.address() + " works");
+        assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "LOST", "INCOMPLETE")).contains("works");
+        write("sent");
+        long writtenMs = awaitComplete();
+        Map<String, String> sent = eu.contents();
+        line.cut();
+        long cutMs = System.currentTimeMillis();
+        write("surplus");
+
+        Run run = us.granary("take-over", us.address(), "--lost", "--json");
+        assertThat(run.code()).as(run.err()).isZero();
+        assertThat(run.err()).containsSubsequence("This site is complete up to", "only cut off", "Take over from");
+        assertThat(new ObjectMapper().readTree(run.out()).path("completeUpTo").asLong()).isBetween(writtenMs, cutMs);
+        assertThat(us.contents()).isEqualTo(sent);
+        assertThat(us.ask("SET", "new", "1")).isEqualTo("OK");
+        assertThat(eu.ask("SET", "late", "1")).isEqualTo("OK");
+
+        line.heal();
+        for (SimulatedServer primary : eu.primaries()) {
+            soon(() -> assertThat(eu.askStandalone(primary, "SET", "late", "2")).isEqualTo("READONLY This site is closed. Write to " + us.address()));
+        }
+        assertThat(eu.ask("GET", "surplus:1")).isEqualTo("1");
+        assertThat(eu.granary("following", eu.address(), "--open").code()).isNotZero();
+    }
+
+    @Simulated
+    void aRunnerThatHasNeverReachedTheOldSiteKnowsTheTimeAndTheOldSiteReturnsClosed() throws IOException {
+        pair(new Shape(2, 0), new Shape(2, 0), "--appendonly", "yes", "--appendfsync", "always");
+        write("sent");
+        long writtenMs = awaitComplete();
+        Map<String, String> sent = eu.contents();
+        eu.losePower();
+        us.losePower();
+        us.start();
+        us.awaitWhole();
+        Run run = granary("take-over", us.address(), "--lost", "--yes", "--json");
+        assertThat(new ObjectMapper().readTree(run.out()).path("completeUpTo").asLong()).isGreaterThan(writtenMs);
+        assertThat(us.contents()).isEqualTo(sent);
+
+        line.cut();
+        eu.start();
+        eu.awaitWhole();
+        assertThat(eu.ask("SET", "late", "1")).startsWith("CLUSTERDOWN This site has restarted");
+        line.heal();
+        soon(() -> {
+            String reply = eu.ask("SET", "late", "1");
+            assertThat(reply).startsWith("READONLY This site is closed");
+        });
+        assertThat(eu.contents()).isEqualTo(sent);
+    }
+
+    @Simulated
+    void theSlotsOfAnOwnerThatHasLostChangesAreNamed() {
+        pair(new Shape(1, 0), new Shape(2, 0));
+        SimulatedServer second = us.owner(16383);
+        assertThat(us.ask(second, "SAVE")).isEqualTo("OK");
+        write("sent");
+        awaitComplete();
+        eu.losePower();
+        us.ask(us.runner(), "SAVE");
+        us.losePower();
+        us.start();
+        us.awaitWhole();
+
+        Run refused = us.granary("take-over", us.address(), "--lost");
+        assertThat(refused.code()).isNotZero();
+        assertThat(refused.err()).contains("slots 8192-16383 may lack keys", "--incomplete");
+        assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "LOST", "COMPLETE")).isEqualTo("ERR These slots may lack keys: 8192-16383");
+        assertThat(us.ask("SET", "new", "1")).startsWith("READONLY");
+        assertThat(granary("take-over", us.address(), "--lost", "--incomplete", "--yes").out()).contains("except for slots 8192-16383");
+        assertThat(us.ask("SET", "new", "1")).isEqualTo("OK");
+    }
+}
