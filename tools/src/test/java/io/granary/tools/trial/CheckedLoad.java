@@ -4,15 +4,12 @@ import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
-import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
@@ -164,9 +161,7 @@ public final class CheckedLoad implements AutoCloseable {
         private final List<Key> keys;
         private final long paceNanos;
         private final Thread thread = Thread.ofPlatform().daemon().name("checked load").unstarted(this::run);
-        private final Map<Address, Connection> connections = new HashMap<>();
-        private final Map<Integer, Address> owners = new HashMap<>();
-        private int tried;
+        private final RoutingClient cluster = new RoutingClient(nodes, access);
         private volatile long longestNanos;
         /** The start of the first attempt after the last acknowledged write; 0 if there was none. */
         private long triedSinceNanos;
@@ -183,21 +178,19 @@ public final class CheckedLoad implements AutoCloseable {
                     LockSupport.parkNanos(paceNanos);
                 }
             }
-            connections.values().forEach(CheckedLoad::closeQuietly);
+            cluster.close();
         }
 
         private void write(Key key) {
             int attempt = ++key.attempts;
-            int slot = Slot.of(key.name.getBytes(StandardCharsets.US_ASCII));
-            Address at = owners.containsKey(slot) ? owners.get(slot) : anyNode();
-            boolean asking = false;
             if (triedSinceNanos == 0) {
                 triedSinceNanos = System.nanoTime();
             }
             boolean watched = watching;
             while (!ended) {
                 try {
-                    if (!write(key, attempt, at, asking)) {
+                    cluster.call(key.name, key.request(attempt));
+                    if (confirmed && !cluster.isReplicated(WAIT_MS)) {
                         break;
                     }
                     key.acknowledged.add(attempt);
@@ -206,69 +199,17 @@ public final class CheckedLoad implements AutoCloseable {
                     triedSinceNanos = 0;
                     return;
                 } catch (ErrorReply refusal) {
-                    String[] words = String.valueOf(refusal.getMessage()).split(" ");
-                    if (words[0].equals("MOVED") || words[0].equals("ASK")) {
-                        asking = words[0].equals("ASK");
-                        at = Address.parse(words[2]);
-                        if (!asking) {
-                            owners.put(slot, at);
-                        }
-                    } else {
-                        LockSupport.parkNanos(RETRY_NANOS);
-                        if (!words[0].equals("TRYAGAIN")) {
-                            break;
-                        }
+                    LockSupport.parkNanos(RETRY_NANOS);
+                    if (!RoutingClient.isRedirection(refusal) && !RoutingClient.codeOf(refusal).equals("TRYAGAIN")) {
+                        break;
                     }
                 } catch (IOException _) {
-                    disconnect(at);
-                    // as other clients do, it asks for the owners of all slots of a node that has failed
-                    owners.values().removeIf(at::equals);
-                    tried++;
                     LockSupport.parkNanos(RETRY_NANOS);
                     break;
                 }
             }
             // the write was not acknowledged, but may have been executed
             key.uncertain.add(attempt);
-        }
-
-        private Address anyNode() {
-            List<Address> now = List.copyOf(nodes);
-            return now.get(tried % now.size());
-        }
-
-        /** Writes to a key. Returns whether the write counts as acknowledged. */
-        private boolean write(Key key, int attempt, Address at, boolean asking) throws IOException {
-            Connection connection = connection(at);
-            if (asking) {
-                connection.call("ASKING");
-            }
-            connection.call(key.request(attempt));
-            return !confirmed || !connection.text("WAIT", 1, WAIT_MS).equals("0");
-        }
-
-        private Connection connection(Address address) throws IOException {
-            Connection known = connections.get(address);
-            if (known == null) {
-                known = Connection.open(address, access);
-                connections.put(address, known);
-            }
-            return known;
-        }
-
-        private void disconnect(Address address) {
-            Connection gone = connections.remove(address);
-            if (gone != null) {
-                closeQuietly(gone);
-            }
-        }
-    }
-
-    private static void closeQuietly(Connection connection) {
-        try {
-            connection.close();
-        } catch (IOException _) {
-            // the connection is not used again, so an error does not matter
         }
     }
 
@@ -317,52 +258,29 @@ public final class CheckedLoad implements AutoCloseable {
     public List<String> faults() throws IOException {
         LockSupport.parkNanos(NEAR_EXPIRY_MS * 1_000_000L * 2);
         List<String> faults = new ArrayList<>();
-        Map<Address, Connection> connections = new HashMap<>();
-        try {
+        try (RoutingClient reader = new RoutingClient(nodes, access.waiting(REPLY_TIMEOUT_MS * 5))) {
             for (Client client : clients) {
                 for (Key key : client.keys) {
-                    String fault = fault(key, connections);
+                    String fault = fault(key, reader);
                     if (fault != null) {
                         faults.add(fault);
                     }
                 }
             }
-        } finally {
-            connections.values().forEach(CheckedLoad::closeQuietly);
         }
         return faults;
     }
 
-    private @Nullable String fault(Key key, Map<Address, Connection> connections) throws IOException {
+    private static @Nullable String fault(Key key, RoutingClient reader) throws IOException {
         Deadline deadline = Deadline.inSeconds(VERIFY_SECONDS);
-        Address at = nodes.getFirst();
         while (true) {
             try {
-                Connection connection = connections.get(at);
-                if (connection == null) {
-                    connection = Connection.open(at, access.waiting(REPLY_TIMEOUT_MS * 5));
-                    connections.put(at, connection);
-                }
-                Frame value = connection.call("GET", key.name);
-                return key.fault(value, Long.parseLong(connection.text("PTTL", key.name)));
-            } catch (ErrorReply refusal) {
-                String[] words = String.valueOf(refusal.getMessage()).split(" ");
-                if (deadline.passed()) {
-                    throw refusal;
-                }
-                at = words[0].equals("MOVED") ? Address.parse(words[2]) : at;
-                if (!words[0].equals("MOVED")) {
-                    LockSupport.parkNanos(RETRY_NANOS);
-                }
+                Frame value = reader.call(key.name, "GET", key.name);
+                return key.fault(value, Long.parseLong(reader.call(key.name, "PTTL", key.name).text()));
             } catch (IOException failure) {
                 if (deadline.passed()) {
                     throw failure;
                 }
-                Connection gone = connections.remove(at);
-                if (gone != null) {
-                    closeQuietly(gone);
-                }
-                at = nodes.get((nodes.indexOf(at) + 1) % nodes.size());
                 LockSupport.parkNanos(RETRY_NANOS);
             }
         }

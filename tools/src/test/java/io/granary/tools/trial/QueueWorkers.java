@@ -1,6 +1,9 @@
 package io.granary.tools.trial;
 
 import io.granary.resp.Frame;
+import io.granary.tools.client.Access;
+import io.granary.tools.client.Address;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Workers that take jobs from sixteen queues with scripts, as job frameworks do, and a client that adds jobs.
@@ -22,6 +26,8 @@ final class QueueWorkers implements AutoCloseable {
     private static final int QUEUES = 16;
     private static final int WORKERS = 4;
     private static final long PACE_NANOS = 500_000;
+    private static final int REPLY_TIMEOUT_MS = 2000;
+    private static final int WAIT_MS = 100;
     private static final int JOIN_MS = 20_000;
 
     private static final String ADD = "return redis.call('LPUSH', KEYS[1], ARGV[1])";
@@ -37,7 +43,7 @@ final class QueueWorkers implements AutoCloseable {
             redis.call('INCR', KEYS[2])
             return redis.call('HDEL', KEYS[1], ARGV[1])""";
 
-    private final TrialCluster cluster;
+    private final List<Address> nodes;
     private final List<Thread> threads = new ArrayList<>();
     private final Set<String> added = ConcurrentHashMap.newKeySet();
     private final Map<String, String> workerOfJob = new ConcurrentHashMap<>();
@@ -46,7 +52,7 @@ final class QueueWorkers implements AutoCloseable {
     private volatile boolean ended;
 
     private QueueWorkers(TrialCluster cluster) {
-        this.cluster = cluster;
+        nodes = cluster.nodes().stream().map(TrialNode::address).toList();
     }
 
     static QueueWorkers start(TrialCluster cluster, long seed) {
@@ -60,12 +66,12 @@ final class QueueWorkers implements AutoCloseable {
 
     @FunctionalInterface
     private interface Task {
-        void run(ConfirmingClient client, Random random);
+        void run(RoutingClient client, Random random);
     }
 
     private void run(String name, Random random, Task task) {
         threads.add(Thread.ofPlatform().daemon().name(name).start(() -> {
-            try (ConfirmingClient client = new ConfirmingClient(cluster)) {
+            try (RoutingClient client = new RoutingClient(nodes, Access.within(REPLY_TIMEOUT_MS))) {
                 task.run(client, random);
             }
         }));
@@ -76,18 +82,18 @@ final class QueueWorkers implements AutoCloseable {
         return "{queue" + queue + "}:" + name;
     }
 
-    private void add(ConfirmingClient client, Random random) {
+    private void add(RoutingClient client, Random random) {
         for (int i = 0; adds && !ended; i++) {
             String waiting = key(random.nextInt(QUEUES), "waiting");
             String job = "job" + i;
-            if (client.write(waiting, "EVAL", ADD, 1, waiting, job) != null) {
+            if (write(client, waiting, "EVAL", ADD, 1, waiting, job) != null) {
                 added.add(job);
             }
             LockSupport.parkNanos(PACE_NANOS);
         }
     }
 
-    private void work(ConfirmingClient client, Random random) {
+    private void work(RoutingClient client, Random random) {
         String name = Thread.currentThread().getName();
         while (!ended) {
             int queue = random.nextInt(QUEUES);
@@ -104,12 +110,22 @@ final class QueueWorkers implements AutoCloseable {
         }
     }
 
+    /** Sends a write once. Returns its reply, or null if it was refused, or if no replica is known to have it. */
+    private static @Nullable Frame write(RoutingClient client, String key, Object... request) {
+        try {
+            Frame reply = client.call(key, request);
+            return client.isReplicated(WAIT_MS) ? reply : null;
+        } catch (IOException _) {
+            return null;
+        }
+    }
+
     /** Repeats a request until a replica has what it has written. */
-    private Frame insist(ConfirmingClient client, String key, Object... request) {
-        Frame reply = client.write(key, request);
+    private Frame insist(RoutingClient client, String key, Object... request) {
+        Frame reply = write(client, key, request);
         while (reply == null && !ended) {
             LockSupport.parkNanos(PACE_NANOS);
-            reply = client.write(key, request);
+            reply = write(client, key, request);
         }
         return reply;
     }

@@ -1,9 +1,7 @@
 package io.granary.tools.trial;
 
 import io.granary.slots.Slot;
-import io.granary.tools.client.Address;
-import io.granary.tools.client.Connection;
-import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.Access;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -20,24 +18,19 @@ final class Tally implements AutoCloseable {
 
     private static final int REPLY_TIMEOUT_MS = 2000;
     private static final int WAIT_MS = 30;
-    private static final int REDIRECTIONS_MAX = 8;
     private static final long PACE_NANOS = 200_000;
     private static final int JOIN_MS = 20_000;
 
-    private final List<Address> nodes;
+    private final RoutingClient client;
     private final List<String> keys = new ArrayList<>();
     private final Map<String, Count> counts = new HashMap<>();
-    private final Map<Address, Connection> connections = new HashMap<>();
-    private final Map<Integer, Address> owners = new HashMap<>();
     private final Thread thread = Thread.ofPlatform().daemon().name("tally").unstarted(this::run);
     private volatile int acknowledged;
-    private volatile int asked;
     private volatile boolean ended;
-    private int tried;
     /** Held while a key is counted up. */
     private final Object turn = new Object();
 
-    /** What is known of a key: increments that were tried, that were acknowledged, and the value that a replica had. */
+    /** What is known of a key: increments that may have run, that were acknowledged, and the value that a replica had. */
     private static final class Count {
         private int tried;
         private int acknowledged;
@@ -45,7 +38,7 @@ final class Tally implements AutoCloseable {
     }
 
     private Tally(TrialCluster cluster) {
-        nodes = cluster.nodes().stream().map(TrialNode::address).toList();
+        client = new RoutingClient(cluster.nodes().stream().map(TrialNode::address).toList(), Access.within(REPLY_TIMEOUT_MS));
     }
 
     /** Begins to count up a few new keys of each slot. */
@@ -84,64 +77,17 @@ final class Tally implements AutoCloseable {
 
     private void increment(String key) {
         Count count = counts.get(key);
-        int slot = Slot.of(key.getBytes(StandardCharsets.US_ASCII));
-        Address at = owners.computeIfAbsent(slot, _ -> nodes.getFirst());
-        boolean asking = false;
-        for (int i = 0; i < REDIRECTIONS_MAX && !ended; i++) {
-            try {
-                Connection connection = connection(at);
-                if (asking) {
-                    connection.call("ASKING");
-                }
-                count.tried++;
-                int value = Integer.parseInt(connection.text("INCR", key));
-                count.acknowledged++;
-                acknowledged++;
-                if (connection.text("WAIT", 1, WAIT_MS).equals("1")) {
-                    count.promised = Math.max(count.promised, value);
-                }
-                return;
-            } catch (ErrorReply refusal) {
-                String[] words = refusal.getMessage().split(" ");
-                if (words[0].equals("UNCONFIRMED")) {
-                    // the command has run
-                    return;
-                }
-                count.tried--;
-                asking = words[0].equals("ASK");
-                if (asking || words[0].equals("MOVED")) {
-                    at = Address.parse(words[2]);
-                }
-                if (words[0].equals("MOVED")) {
-                    owners.put(slot, at);
-                }
-                asked += asking ? 1 : 0;
-            } catch (IOException _) {
-                drop(at);
-                owners.put(slot, nodes.get(tried++ % nodes.size()));
-                return;
-            }
-        }
-    }
-
-    private Connection connection(Address at) throws IOException {
-        Connection open = connections.get(at);
-        if (open == null) {
-            open = Connection.open(at, REPLY_TIMEOUT_MS);
-            connections.put(at, open);
-        }
-        return open;
-    }
-
-    private void drop(Address at) {
-        Connection broken = connections.remove(at);
         try {
-            if (broken != null) {
-                broken.close();
+            int value = Integer.parseInt(client.call(key, "INCR", key).text());
+            count.acknowledged++;
+            acknowledged++;
+            if (client.isReplicated(WAIT_MS)) {
+                count.promised = Math.max(count.promised, value);
             }
         } catch (IOException _) {
-            // it is broken in any case
+            // the next round tries this key again
         }
+        count.tried += client.mayHaveRun() ? 1 : 0;
     }
 
     /** How many increments were acknowledged so far. */
@@ -149,9 +95,9 @@ final class Tally implements AutoCloseable {
         return acknowledged;
     }
 
-    /** How often a key was asked for elsewhere. */
+    /** How often a key was asked for elsewhere. To be asked after {@link #stop}. */
     int asked() {
-        return asked;
+        return client.asked();
     }
 
     /** Does something while nothing is counted. */
@@ -174,7 +120,7 @@ final class Tally implements AutoCloseable {
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
-        List.copyOf(connections.keySet()).forEach(this::drop);
+        client.close();
     }
 
     /**
