@@ -2,8 +2,9 @@ package io.granary.tools.sites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.simulation.Simulated;
-import io.granary.node.simulation.Simulation;
+import io.granary.tools.cluster.InfoText;
 import java.time.Duration;
 import java.util.stream.IntStream;
 
@@ -36,7 +37,46 @@ class SwitchTest extends TwoSites {
         writers.verify(eu, 2);
         soon(() -> assertThat(us.contents()).isEqualTo(eu.contents()));
         assertThat(fullSyncs()).isEqualTo(fullSyncs);
-        Simulation.note("writes have paused for " + writers.longestPause().toMillis() + " ms");
+        System.out.println("writes have paused for " + writers.longestPause().toMillis() + " ms");
         assertThat(writers.longestPause()).isLessThan(Duration.ofSeconds(1));
+    }
+
+    @Simulated
+    void theOldSiteGetsAllThatTheNewOneWritesAtOnce() {
+        pair(new Shape(1, 0), new Shape(1, 0), "--repl-backlog-size", "16kb");
+        long fullSyncs = fullSyncs();
+        SimulatedServer old = eu.runner();
+        SimulatedServer next = us.runner();
+        eu.ask(old, "DEBUG", "SET-ACTIVE-EXPIRE", 0);
+        eu.ask("SET", "expired", "old", "PX", 1);
+        // the logs of both sites end in another database
+        eu.askStandalone(old, "RPUSH", "list", "a");
+        eu.ask(old, "ACL", "SETUSER", "late", "on", "nopass");
+
+        assertThat(us.ask(next, "CLUSTER", "FOLLOW", "TAKEOVER")).contains("\"epoch\":1");
+        assertThat(us.ask(next, "ACL", "USERS")).contains("late");
+        assertThat(us.askStandalone(next, "RPUSH", "list", "b")).isEqualTo("2");
+        assertThat(us.ask("APPEND", "expired", "new")).isEqualTo("3");
+        us.ask("SET", "more than the backlog", "x".repeat(200_000));
+
+        soon(() -> assertThat(eu.contents()).isEqualTo(us.contents()));
+        assertThat(eu.askStandalone(old, "LLEN", "list")).isEqualTo("2");
+        assertThat(fullSyncs()).isEqualTo(fullSyncs);
+        assertThat(us.ask(next, "DBSIZE")).isEqualTo("12");
+    }
+
+    @Simulated
+    void nothingChangesUnlessAllNodesOfTheOldSiteAnswerInTime() {
+        pair(new Shape(1, 1), new Shape(1, 0), "--cluster-node-timeout", "15000");
+        assertThat(eu.granary("take-over", eu.address()).err()).contains("this site is the active one already");
+
+        SimulatedServer replica = eu.replicasOf(eu.runner()).getFirst();
+        replica.kill(false);
+        assertThat(us.granary("take-over", us.address()).err()).contains("Nothing has changed", "is not marked as failed");
+        assertThat(eu.ask("SET", "key:0", "still here")).isEqualTo("OK");
+
+        String id = InfoText.parse(eu.ask("INFO", "following")).text("site_pair");
+        assertThat(eu.ask(eu.runner(), "CLUSTER", "FOLLOW", "SWITCH", id, 1, "CLOSE", System.currentTimeMillis() - 60_000)).contains("too late");
+        assertThat(eu.ask("SET", "key:0", "still here")).isEqualTo("OK");
     }
 }
