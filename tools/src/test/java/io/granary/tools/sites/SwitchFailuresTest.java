@@ -84,7 +84,7 @@ class SwitchFailuresTest extends TwoSites {
 
     private void switchAtEachStep(Supplier<Fault> faults) {
         start(new Shape(3, 1), new Shape(2, 0));
-        granary("follow", eu.address(), us.address(), "--standby", "--timeout", "5");
+        granary("follow", eu.address(), us.address(), "--standby");
         ListWriters writers = new ListWriters(eu, us);
         try (writers) {
             writers.awaitWritesAt(eu);

@@ -3,18 +3,24 @@ package io.granary.tools.sites;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.SimulatedServer;
+import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.slots.Slot;
+import io.granary.slots.kit.Connection;
 import io.granary.tools.cluster.InfoText;
 import java.time.Duration;
+import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 
-/** A planned switch without faults. */
+/** A planned switch, and what an operator can do if it cannot begin or end. */
+@Tag("system")
 class SwitchTest extends TwoSites {
 
     private void pair(Shape ofEu, Shape ofUs, String... directives) {
         start(ofEu, ofUs, directives);
         IntStream.range(0, 10).forEach(i -> eu.ask("SET", "key:" + i, i));
-        granary("follow", eu.address(), us.address(), "--standby", "--timeout", "5");
+        granary("follow", eu.address(), us.address(), "--standby");
         soon(() -> assertThat(us.contents()).isEqualTo(eu.contents()));
     }
 
@@ -71,12 +77,69 @@ class SwitchTest extends TwoSites {
         assertThat(eu.granary("take-over", eu.address()).err()).contains("this site is the active one already");
 
         SimulatedServer replica = eu.replicasOf(eu.runner()).getFirst();
-        replica.kill(false);
+        assertThat(replica.host().pause()).isTrue();
         assertThat(us.granary("take-over", us.address()).err()).contains("Nothing has changed", "is not marked as failed");
+        replica.host().resume();
         assertThat(eu.ask("SET", "key:0", "still here")).isEqualTo("OK");
 
         String id = InfoText.parse(eu.ask("INFO", "following")).text("site_pair");
         assertThat(eu.ask(eu.runner(), "CLUSTER", "FOLLOW", "SWITCH", id, 1, "CLOSE", System.currentTimeMillis() - 60_000)).contains("too late");
         assertThat(eu.ask("SET", "key:0", "still here")).isEqualTo("OK");
+    }
+
+    @Simulated
+    void aStandbyThatHasLostSlotsUnnoticedCopiesThemFirst() {
+        start(new Shape(1, 0), new Shape(2, 0), "--save", "");
+        granary("follow", eu.address(), us.address(), "--standby");
+        SimulatedServer idle = us.owner(Slot.COUNT - 1);
+        idle.kill(false);
+        idle.start();
+        us.awaitWhole();
+
+        assertThat(us.granary("take-over", us.address()).err()).contains("Nothing has changed", "has lost 8192 slots");
+        assertThat(eu.ask("SET", "a", "1")).isEqualTo("OK");
+        soon(() -> assertThat(us.granary("take-over", us.address()).code()).isZero());
+        assertThat(us.ask("GET", "a")).isEqualTo("1");
+    }
+
+    @Simulated
+    void theOldSiteCanTakeOverAgainIfTheNewOneIsLostAtOnce() {
+        pair(new Shape(1, 0), new Shape(1, 0));
+        Map<String, String> keys = eu.contents();
+        assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "TAKEOVER")).contains("waitedMs");
+        us.losePower();
+        assertThat(eu.ask("SET", "key:0", 0)).startsWith("READONLY This site is a standby");
+
+        assertThat(granary("take-over", eu.address(), "--lost").err()).contains("This site is complete up to");
+        assertThat(eu.contents()).isEqualTo(keys);
+        assertThat(eu.ask("SET", "key:0", 0)).isEqualTo("OK");
+    }
+
+    @Simulated
+    void theOldSiteCanOpenAgainIfTheNewOneIsLostInTheMiddle() {
+        loseInTheMiddle(false);
+    }
+
+    @Simulated
+    void theNewSiteCanOpenIfTheOldOneIsLostInTheMiddle() {
+        loseInTheMiddle(true);
+    }
+
+    private void loseInTheMiddle(boolean losesOldSite) {
+        pair(new Shape(1, 0), new Shape(1, 0));
+        Map<String, String> keys = eu.contents();
+        try (Connection operator = us.connect(us.runner().port())) {
+            operator.request("CLUSTER", "FOLLOW", "TAKEOVER");
+            for (int ms = 0; ms < 1000 && eu.ask(eu.servers().getFirst(), "SET", "key:0", 0).equals("OK"); ms += 10) {
+                Pause.ms(10);
+            }
+            (losesOldSite ? eu : us).losePower();
+        }
+        Site left = losesOldSite ? us : eu;
+        assertThat(left.ask("SET", "key:0", 0)).startsWith("READONLY");
+
+        granary("take-over", left.address(), "--lost");
+        assertThat(left.contents()).isEqualTo(keys);
+        assertThat(left.ask("SET", "key:0", 0)).isEqualTo("OK");
     }
 }

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 
-/** The {@link Marker markers} of this node's slots, as a planned switch checks and writes them. For one thread. */
+/** Writes the {@link Marker markers} of slots whose keys a planned switch keeps. For one thread. */
 public final class KeptSlots implements AutoCloseable {
 
     /** The position of a slot that belongs to a copy with the keys that it had before. It comes before all steps. */
@@ -24,12 +24,6 @@ public final class KeptSlots implements AutoCloseable {
         marker = new Marker(Objects.requireNonNull(services.table().find("SET")), 0);
     }
 
-    /** Whether a slot has a copy at least up to a position. */
-    public boolean has(int slot, long copyNumber, long position) throws IOException {
-        inSlot(slot, () -> marker.read(keyspace.store(0, slot)));
-        return marker.copyNumber() == copyNumber && marker.position() >= position;
-    }
-
     /**
      * Makes the keys of a slot the beginning of a copy. Returns whether the slot belongs to this copy now.
      *
@@ -37,18 +31,15 @@ public final class KeptSlots implements AutoCloseable {
      */
     public boolean keep(int slot, long copyNumber, BooleanSupplier unchanged) throws IOException {
         boolean[] kept = new boolean[1];
-        inSlot(slot, () -> {
+        boolean ran = commands.inSlot(slot, () -> {
             marker.read(keyspace.store(0, slot));
             kept[0] = marker.copyNumber() == copyNumber
                     || marker.copyNumber() < copyNumber && unchanged.getAsBoolean() && marker.write(commands, slot, copyNumber, KEPT) == null;
         });
-        return kept[0];
-    }
-
-    private void inSlot(int slot, Runnable step) throws IOException {
-        if (!commands.inSlot(slot, step)) {
+        if (!ran) {
             throw new IOException("slot " + slot + " cannot be changed at this moment");
         }
+        return kept[0];
     }
 
     @Override

@@ -115,6 +115,13 @@ final class Completeness {
         return new State(plan.firstCopyNumber(), "", round.askedMs(), 0, List.of(), SlotCopies.text(copyNumbers), lastSteps.toString(), "");
     }
 
+    /** A planned switch has left these slots complete up to a time. The plan of the copy is not in force yet. */
+    void begin(long copyNumber, long timeMs, String slots, String lastSteps) throws IOException {
+        try (StoredLink stored = open()) {
+            stored.write(new State(copyNumber, "", timeMs, 0, List.of(), slots, lastSteps, ""));
+        }
+    }
+
     /** The stored checkpoint, with the time in place of the offset; null if the standby was never complete in this plan. */
     @Nullable State stored(FollowPlan plan) throws IOException {
         try (StoredLink stored = open()) {

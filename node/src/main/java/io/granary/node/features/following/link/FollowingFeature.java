@@ -44,10 +44,10 @@ public final class FollowingFeature implements NodeFeature {
         subcommands.put("SHARED", document::export);
         LostSite lost = new LostSite(services, plans, runner, watch);
         subcommands.put("LOST", lost::lost);
-        subcommands.put("MARKERS", lost::markers);
+        subcommands.put("MARKERS", new OwnerMarkers(services)::answer);
         Body<NodeCall> reports = new LinkReports(runner, watch, services)::run;
         SiteSwitch siteSwitch = new SiteSwitch(services, runner, watch, document, plans);
-        subcommands.put("SWITCH", new SwitchCommand(services, awaited)::run);
+        subcommands.put("SWITCH", new SwitchCommand(services, awaited, new WayBack(services, runner.completeness()))::run);
         subcommands.put("TAKEOVER", call -> {
             if (following.site() == null) {
                 reports.run(call);

@@ -41,7 +41,7 @@ record Holdings(Loss loss, SlotSet incomplete) {
     }
 
     /** The slots of a checkpoint that have its copy. An owner that has lost a step may have lost others, in any of its slots. */
-    private static SlotSet kept(Checkpoint checkpoint, SlotMarkers markers, ClusterView view) {
+    static SlotSet kept(Checkpoint checkpoint, SlotMarkers markers, ClusterView view) {
         long[] copyNumbers = checkpoint.copyNumbers();
         SlotSet kept = checkpoint.slots().filter(slot -> markers.copyNumber(slot) == copyNumbers[slot]);
         SlotSet behind = checkpoint.slots().filter(

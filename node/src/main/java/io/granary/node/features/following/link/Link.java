@@ -368,18 +368,6 @@ final class Link implements AutoCloseable {
         return now != null && !now.copy().isClosed() && now.offset() >= Math.max(0, offset) && hasAllSlots();
     }
 
-    /** Whether the owners have confirmed exactly the slots of a primary, up to a position of its log. Also after the end of the link. */
-    boolean hasConfirmed(SwitchPoint.Position end) {
-        PresentCopy now = present.get();
-        return now != null && now.copy().id().equals(end.id()) && now.offset() >= end.offset() && now.complete().equals(end.shard().slots());
-    }
-
-    /** The checkpoint up to which the owners have everything; null until the link has a copy. */
-    @Nullable Checkpoint checkpoint() {
-        PresentCopy now = present.get();
-        return now == null ? null : now.confirmed();
-    }
-
     /** Whether the owners have all slots that belong to the upstream now. */
     boolean hasAllSlots() {
         return has(shard.slots());

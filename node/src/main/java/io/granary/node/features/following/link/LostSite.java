@@ -1,17 +1,13 @@
 package io.granary.node.features.following.link;
 
 import io.granary.gossip.ClusterView;
-import io.granary.gossip.NodeFlag;
-import io.granary.gossip.NodeView;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.Following;
 import io.granary.node.features.following.Loss;
 import io.granary.node.features.following.PlanChanges;
 import io.granary.node.features.following.Site;
-import io.granary.node.features.following.SlotMarkers;
 import io.granary.node.features.following.link.StoredLink.State;
-import io.granary.node.network.NodeConnection;
 import io.granary.resp.Frame;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Errors;
@@ -43,14 +39,11 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * CLUSTER FOLLOW LOST CHECK                   steps 1 to 3, without a refusal: a JSON document
  * CLUSTER FOLLOW LOST COMPLETE|INCOMPLETE     all steps: the same document. INCOMPLETE allows slots that are not complete
- * CLUSTER FOLLOW MARKERS [FINAL]              the {@link SlotMarkers} of this owner. With FINAL, it ends the connections that carry steps
  * </pre>
  */
 final class LostSite {
 
     private static final int ANSWER_MS = 40_000;
-    private static final int MARKERS_MS = 5000;
-    private static final int REPLICAS_MS = 1000;
     private static final int APPLY_MS = 15_000;
     /** The log may end inside a unit, so that a link never reaches its end. */
     private static final int STILL_MS = 1500;
@@ -180,7 +173,7 @@ final class LostSite {
         State complete = runner.completeness().stored(plan);
         List<Applied> applied = applied(plan, links);
         ClusterView view = services.view().get();
-        return Holdings.of(complete, applied, markers(view, isFinal), view);
+        return Holdings.of(complete, applied, new OwnerMarkers(services).read(view, isFinal), view);
     }
 
     /** The checkpoint of each link, or else what an earlier runner or an earlier copy has stored. */
@@ -207,45 +200,5 @@ final class LostSite {
             }
         }
         return all;
-    }
-
-    /** A slot whose owner has failed has no marker, so it counts as incomplete. */
-    private SlotMarkers markers(ClusterView view, boolean isFinal) throws IOException {
-        SlotMarkers markers = new SlotMarkers();
-        for (NodeView owner : view.nodes()) {
-            if (owner.id().equals(view.myself().id())) {
-                markers.add(ownMarkers(isFinal));
-            } else if (!view.ownedBy(owner).isEmpty() && !owner.is(NodeFlag.FAIL)) {
-                try (NodeConnection connection = services.nodes().open(owner)) {
-                    markers.add(isFinal ? connection.order(MARKERS_MS, "CLUSTER", "FOLLOW", "MARKERS", "FINAL")
-                            : connection.order(MARKERS_MS, "CLUSTER", "FOLLOW", "MARKERS"));
-                } catch (IOException failure) {
-                    throw new IOException("Node " + owner.address() + " of this site does not answer: " + failure.getMessage(), failure);
-                }
-            }
-        }
-        return markers;
-    }
-
-    void markers(NodeCall call) {
-        boolean isFinal = call.argc() == 4 && call.is(3, "FINAL");
-        if (call.argc() != 3 && !isFinal) {
-            throw Errors.SYNTAX;
-        }
-        answers.defer(call, MARKERS_MS, () -> Frame.Bulk.of(ownMarkers(isFinal)));
-    }
-
-    private String ownMarkers(boolean isFinal) throws IOException {
-        if (isFinal) {
-            // a connection that the runner has closed may still hold a step that empties a slot
-            following.endSteps();
-        }
-        ClusterView view = services.view().get();
-        String text = SlotMarkers.text(services.dispatch().get(), view.ownedBy(view.myself()));
-        services.acknowledgements().awaitAll(REPLICAS_MS);
-        if (!services.awaitLease()) {
-            throw new IOException("it is not surely a primary");
-        }
-        return text;
     }
 }

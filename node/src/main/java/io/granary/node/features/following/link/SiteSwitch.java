@@ -9,32 +9,36 @@ import io.granary.node.features.following.Following;
 import io.granary.node.features.following.PlanChanges;
 import io.granary.node.features.following.Site;
 import io.granary.node.features.following.SiteState;
+import io.granary.node.features.following.SlotMarkers;
 import io.granary.node.features.following.link.StoredLink.State;
 import io.granary.node.features.following.link.SwitchPoint.Position;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.resp.Frame;
+import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Swaps the roles of the two sites of a pair. The runner of the standby, the <i>new site</i>, leads:
  *
  * <pre>
- * 1. it checks that all nodes of the old site answer, and that the links are close to the ends of their logs
+ * 1. it checks that all nodes of the old site answer, that the links are close behind, and that its own site has all slots
  * 2. each node of the old site begins the next epoch, so it refuses writes. Each primary tells where its log ends
  * 3. the new site takes the shared state; the links reach these offsets, and end
- * 4. each owner of the new site checks its markers, and tells where its log ends. The runner stores this {@link SwitchPoint}
+ * 4. each owner of the new site tells where its log ends. The runner checks the markers, and stores this {@link SwitchPoint}
  * 5. the new site begins the epoch, and accepts writes
  * 6. the old site follows from the switch point on ({@link WayBack})
  * </pre>
@@ -153,6 +157,10 @@ final class SiteSwitch {
                 throw new IOException("not each slot of this site has a primary that answers");
             }
             awaitLinks(reports, LAG_MS);
+            SlotSet lost = lostSlots(reports, runner.links(), false);
+            if (!lost.isEmpty()) {
+                throw runner.withoutLinks(ended -> copyAgain(lost, ended));
+            }
             return reports;
         } catch (IOException reason) {
             throw Errors.err("Nothing has changed: " + reason.getMessage());
@@ -165,34 +173,77 @@ final class SiteSwitch {
 
     private void awaitLinks(List<SwitchReport> reports, long timeoutMs) throws IOException {
         long lateNanos = services.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
-        for (Position end : ends(reports)) {
-            while (runner.links().stream().noneMatch(link -> link.hasConfirmed(end))) {
+        for (SiteReport end : owners(reports)) {
+            while (runner.links().stream().noneMatch(link -> checkpoint(link, end) != null)) {
                 if (services.clock().nanos() - lateNanos >= 0 || !runner.runs(following.plan())) {
-                    throw new IOException("the last changes of " + end.shard().primary() + " have not arrived in time");
+                    throw new IOException("the last changes of " + end.server() + " have not arrived in time");
                 }
                 LockSupport.parkNanos(POLL_NANOS);
             }
         }
     }
 
-    private static List<Position> ends(List<SwitchReport> reports) {
-        return reports.stream().filter(SwitchReport::isOwner).map(SwitchReport::position).toList();
+    private static List<SiteReport> owners(List<SwitchReport> reports) {
+        return reports.stream().filter(SwitchReport::isOwner).map(SwitchReport::site).toList();
+    }
+
+    /** The checkpoint of a link for the slots of a primary; null unless it includes all that the primary had when it answered. */
+    private static @Nullable Checkpoint checkpoint(Link link, SiteReport primary) {
+        Applied applied = link.applied();
+        return applied != null && applied.includes(primary) ? applied.checkpoint().only(primary.slots()) : null;
+    }
+
+    /**
+     * The slots that do not have what the links have confirmed, because their owner has lost data. A link only notices that in a slot with
+     * changes.
+     *
+     * @param isFinal whether the links have ended
+     */
+    private SlotSet lostSlots(List<SwitchReport> reports, Collection<Link> links, boolean isFinal) throws IOException {
+        List<Checkpoint> checkpoints = new ArrayList<>();
+        for (SiteReport primary : owners(reports)) {
+            checkpoints.add(links.stream().map(link -> checkpoint(link, primary)).filter(Objects::nonNull).findFirst()
+                    .orElseThrow(() -> new IOException("the link to " + primary.server() + " has changed a moment ago")));
+        }
+        ClusterView view = services.view().get();
+        SlotMarkers markers = new OwnerMarkers(services).read(view, isFinal);
+        return checkpoints.stream().map(each -> Holdings.kept(each, markers, view)).reduce(SlotSet.ALL, SlotSet::minus);
+    }
+
+    /** Takes slots out of the stored states of links that have ended, so that the next links copy them. Returns why the switch has to wait. */
+    private IOException copyAgain(SlotSet lost, List<Link> ended) throws IOException {
+        for (Link link : ended) {
+            try (StoredLink stored = new StoredLink(services.commands().get(), Target.CLUSTER_HOME, link.name())) {
+                State state = stored.read();
+                if (state != null) {
+                    stored.write(state.without(lost, services.view().get()));
+                }
+            }
+        }
+        return new IOException("this site has lost " + lost.size() + " slots, and copies them again");
     }
 
     /** Steps 4 and 5. The links have ended, so none of them empties a slot for a new copy any more. */
-    private SwitchPoint open(Site site, List<SwitchReport> closed, List<Link> links) throws IOException {
-        List<Position> ends = ends(closed);
-        if (links.size() != ends.size() || !ends.stream().allMatch(end -> links.stream().anyMatch(link -> link.hasConfirmed(end)))) {
-            throw new IOException("the links have changed a moment ago");
+    private SwitchPoint open(Site site, List<SwitchReport> closed, List<Link> ended) throws IOException {
+        List<Position> opened = positions(site, closed.getFirst().tls());
+        // after the positions: an owner that loses data from now on also loses their history, so the old site keeps its keys
+        SlotSet lost = lostSlots(closed, ended, true);
+        if (!lost.isEmpty()) {
+            throw copyAgain(lost, ended);
         }
         long epoch = site.epoch() + 1;
         // the markers that the old site still has come from its own clocks
-        long copyNumber = FollowPlan.copyNumberAt(closed.stream().mapToLong(SwitchReport::unixMs).max().orElseThrow());
-        SwitchPoint point = new SwitchPoint(copyNumber, ends, positions(site, links, closed.getFirst().tls()));
+        LongSummaryStatistics times = closed.stream().mapToLong(SwitchReport::unixMs).summaryStatistics();
+        SwitchPoint point = new SwitchPoint(FollowPlan.copyNumberAt(times.getMax()), times.getMin(),
+                closed.stream().filter(SwitchReport::isOwner).map(SwitchReport::position).toList(), opened);
         try (StoredLink stored = storedPoint()) {
             stored.write(new State(epoch, "", 0, 0, List.of(), point.text(), "", ""));
         }
         services.acknowledgements().awaitAll(REPLICAS_MS);
+        // the next runner may be in the middle of a new copy
+        if (!services.awaitLease() || !runner.runs(following.plan())) {
+            throw new IOException("this node is not surely the owner of slot 0");
+        }
         if (!plans.enter(site.pair().id(), epoch, null)) {
             throw new IOException("no other primary of this site has answered");
         }
@@ -200,12 +251,9 @@ final class SiteSwitch {
     }
 
     /** @param tls whether the old site uses the ports for TLS */
-    private List<Position> positions(Site site, List<Link> links, boolean tls) throws IOException {
+    private List<Position> positions(Site site, boolean tls) throws IOException {
         ClusterView view = services.view().get();
-        List<Checkpoint> checkpoints = links.stream().map(Link::checkpoint).filter(Objects::nonNull).toList();
-        String[] request = SwitchCommand.request(site.pair().id(), site.epoch() + 1, "POSITION",
-                checkpoints.stream().map(each -> SlotCopies.text(each.copyNumbers())).collect(Collectors.joining(" ")),
-                checkpoints.stream().map(each -> LastSteps.text(each.previous(), view)).collect(Collectors.joining(" ")));
+        String[] request = SwitchCommand.request(site.pair().id(), site.epoch() + 1, "POSITION");
         List<Position> positions = new ArrayList<>();
         for (Map.Entry<NodeView, String> answer : SwitchCommand.askOwners(services, request).entrySet()) {
             NodeView owner = answer.getKey();
@@ -240,7 +288,7 @@ final class SiteSwitch {
     /** The nodes of an old site that waits for step 6. After a loss, it waits for an operator instead. */
     private static List<SiteReport> awaitsPoint(Site site, Round round) {
         return round.of(site).owners().stream()
-                .filter(report -> site.loss() == null && report.epoch() == site.epoch() && report.is(SiteState.CLOSED)).toList();
+                .filter(report -> site.epoch() > 0 && site.loss() == null && report.epoch() == site.epoch() && report.is(SiteState.CLOSED)).toList();
     }
 
     /** Goes on with a switch that this runner or an earlier one has begun. */

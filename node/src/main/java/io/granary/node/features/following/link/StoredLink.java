@@ -1,9 +1,11 @@
 package io.granary.node.features.following.link;
 
+import io.granary.gossip.ClusterView;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.features.following.ReservedNames;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.resp.Frame;
+import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -44,6 +46,17 @@ final class StoredLink implements AutoCloseable {
 
         boolean isContinuable() {
             return !id.isEmpty();
+        }
+
+        /** The state of a link that does not have some slots. */
+        State without(SlotSet lost, ClusterView view) {
+            long[] copyNumbers = SlotCopies.parse(slots);
+            long[] previous = LastSteps.parse(last);
+            lost.forEach(slot -> {
+                copyNumbers[slot] = 0;
+                previous[slot] = 0;
+            });
+            return new State(copyNumber, id, offset, database, servers, SlotCopies.text(copyNumbers), LastSteps.text(previous, view), lineage);
         }
     }
 

@@ -4,7 +4,6 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.features.following.Following;
-import io.granary.node.features.following.KeptSlots;
 import io.granary.node.features.following.Site;
 import io.granary.node.features.following.SiteState;
 import io.granary.node.features.following.link.SwitchPoint.Position;
@@ -18,7 +17,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -27,7 +25,7 @@ import java.util.stream.Stream;
  * <pre>
  * SWITCH id epoch ASK                       a node of the old site gives a {@link SwitchReport}
  * SWITCH id epoch CLOSE time                the same after it has begun the epoch. It refuses that after this time of its clock
- * SWITCH id epoch POSITION copies steps     an owner of the new site checks its markers, and gives the end of its log
+ * SWITCH id epoch POSITION                  an owner of the new site gives the end of its log, and keeps what comes after it
  * SWITCH id epoch FOLLOW point              the old site follows the new one from a {@link SwitchPoint}
  * SWITCH id epoch KEEP point                an owner of the old site writes its markers, and gives the slots that have one
  * </pre>
@@ -44,11 +42,11 @@ final class SwitchCommand {
     private final WayBack wayBack;
     private final Answers answers;
 
-    SwitchCommand(LinkServices services, AwaitedReplica awaited) {
+    SwitchCommand(LinkServices services, AwaitedReplica awaited, WayBack wayBack) {
         this.services = services;
         this.awaited = awaited;
+        this.wayBack = wayBack;
         following = services.following();
-        wayBack = new WayBack(services);
         answers = new Answers(services);
     }
 
@@ -83,14 +81,12 @@ final class SwitchCommand {
         }
         boolean secured = call.session().profile().secured();
         if (site.isActiveIn(epoch)) {
-            if (!call.is(5, "POSITION") || words != 8) {
+            if (!call.is(5, "POSITION") || words != 6) {
                 throw Errors.SYNTAX;
             }
-            long[] copyNumbers = parse(() -> SlotCopies.parse(call.request().toText(6)));
-            long[] lastSteps = parse(() -> LastSteps.parse(call.request().toText(7)));
-            answers.defer(call, ANSWER_MS, () -> Frame.Bulk.of(position(id, epoch, copyNumbers, lastSteps).text()));
+            answers.defer(call, ANSWER_MS, () -> Frame.Bulk.of(position(id, epoch).text()));
         } else if (call.is(5, "ASK") && words == 6) {
-            // a link that has just begun confirms its slots only with the next bytes of the log
+            // the log grows, so that the link of an idle primary also has to show that it works
             services.acknowledgements().ask();
             answers.defer(call, ANSWER_MS, () -> Frame.Bulk.of(SwitchReport.text(services, secured)));
         } else if (call.is(5, "CLOSE") && words == 7) {
@@ -103,41 +99,33 @@ final class SwitchCommand {
                 return Frame.Bulk.of(SwitchReport.text(services, secured));
             });
         } else if (call.is(5, "FOLLOW") && words == 7) {
-            SwitchPoint point = parse(() -> SwitchPoint.parse(call.request().toText(6)));
+            SwitchPoint point = point(call);
             answers.atRunner(call, 2 * ANSWER_MS, () -> {
                 wayBack.follow(id, epoch, point);
                 return Answers.OK;
             });
         } else if (call.is(5, "KEEP") && words == 7) {
-            SwitchPoint point = parse(() -> SwitchPoint.parse(call.request().toText(6)));
+            SwitchPoint point = point(call);
             answers.defer(call, ANSWER_MS, () -> Frame.Bulk.of(wayBack.keep(id, epoch, point).toString()));
         } else {
             throw Errors.SYNTAX;
         }
     }
 
-    private static <T> T parse(Supplier<T> parser) {
+    private static SwitchPoint point(NodeCall call) {
         try {
-            return parser.get();
+            return SwitchPoint.parse(call.request().toText(6));
         } catch (IllegalArgumentException | IndexOutOfBoundsException _) {
             throw Errors.SYNTAX;
         }
     }
 
-    /** The end of the log, at which this node has all that the links have sent, and no write of a client. */
-    private Position position(String id, long epoch, long[] copyNumbers, long[] lastSteps) throws IOException {
+    /** The end of the log, before which it has no write of a client. */
+    private Position position(String id, long epoch) throws IOException {
         if (!services.awaitLease()) {
             throw new IOException("this node is not sure that it is a primary");
         }
         Position end = keepLog(id, epoch);
-        // after the position: a node that loses data from now on also loses its history, so the old site keeps its keys
-        try (KeptSlots markers = new KeptSlots(services.dispatch().get(), services.commands().get())) {
-            for (int slot : end.shard().slots().toArray()) {
-                if (!markers.has(slot, copyNumbers[slot], lastSteps[slot])) {
-                    throw new IOException("slot " + slot + " lacks changes of the other site");
-                }
-            }
-        }
         // the old site confirms its slots with the first bytes after the position
         services.acknowledgements().ask();
         services.acknowledgements().awaitAll(REPLICAS_MS);

@@ -9,10 +9,11 @@ import java.util.stream.Collectors;
  * The offsets at which both sites of a planned switch have the same keys. The old site follows the new one from there, without a copy.
  *
  * @param copyNumber the number of the old site's first copy
+ * @param closedMs a time of the old site before the new one was opened
  * @param closed where the logs of the old site's primaries ended when it was closed
  * @param opened where those of the new site's primaries ended before it was opened
  */
-record SwitchPoint(long copyNumber, List<Position> closed, List<Position> opened) {
+record SwitchPoint(long copyNumber, long closedMs, List<Position> closed, List<Position> opened) {
 
     /** A point in the log of a primary, which has the replication ID {@code id}. */
     record Position(String id, long offset, UpstreamShard shard) {
@@ -30,7 +31,7 @@ record SwitchPoint(long copyNumber, List<Position> closed, List<Position> opened
     }
 
     String text() {
-        return copyNumber + "|" + text(closed) + "|" + text(opened);
+        return copyNumber + "|" + closedMs + "|" + text(closed) + "|" + text(opened);
     }
 
     private static String text(List<Position> positions) {
@@ -39,8 +40,9 @@ record SwitchPoint(long copyNumber, List<Position> closed, List<Position> opened
 
     /** @throws IllegalArgumentException unless {@link #text} has written the text */
     static SwitchPoint parse(String text) {
-        String[] parts = split(text, "\\|", 3);
-        return new SwitchPoint(Long.parseLong(parts[0]), parts[1].lines().map(Position::parse).toList(), parts[2].lines().map(Position::parse).toList());
+        String[] parts = split(text, "\\|", 4);
+        return new SwitchPoint(Long.parseLong(parts[0]), Long.parseLong(parts[1]), parts[2].lines().map(Position::parse).toList(),
+                parts[3].lines().map(Position::parse).toList());
     }
 
     private static String[] split(String text, String separator, int count) {

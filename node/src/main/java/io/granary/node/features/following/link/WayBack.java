@@ -29,10 +29,12 @@ final class WayBack {
 
     private final LinkServices services;
     private final Following following;
+    private final Completeness completeness;
     private final ReentrantLock turn = new ReentrantLock();
 
-    WayBack(LinkServices services) {
+    WayBack(LinkServices services, Completeness completeness) {
         this.services = services;
+        this.completeness = completeness;
         following = services.following();
     }
 
@@ -73,15 +75,23 @@ final class WayBack {
             String name = ShardLinks.newName(position.shard(), names);
             names.add(name);
             SlotSet slots = position.shard().slots().and(kept);
-            long[] lastSteps = new long[Slot.COUNT];
-            slots.forEach(slot -> lastSteps[slot] = KeptSlots.KEPT);
             try (StoredLink link = stored(name)) {
                 // one snapshot is cheaper than a copy of each slot
                 link.write(new State(point.copyNumber(), slots.isEmpty() ? "" : position.id(), position.offset(), 0, shard(position).servers(),
-                        SlotCopies.text(SlotCopies.of(slots, point.copyNumber())), LastSteps.text(lastSteps, services.view().get()),
-                        Lineage.text(position.id(), position.offset())));
+                        copies(slots, point), lastSteps(slots), Lineage.text(position.id(), position.offset())));
             }
         }
+        completeness.begin(point.copyNumber(), point.closedMs(), copies(kept, point), lastSteps(kept));
+    }
+
+    private static String copies(SlotSet slots, SwitchPoint point) {
+        return SlotCopies.text(SlotCopies.of(slots, point.copyNumber()));
+    }
+
+    private String lastSteps(SlotSet slots) {
+        long[] previous = new long[Slot.COUNT];
+        slots.forEach(slot -> previous[slot] = KeptSlots.KEPT);
+        return LastSteps.text(previous, services.view().get());
     }
 
     /** The only node of a cluster does not know its own address. */
