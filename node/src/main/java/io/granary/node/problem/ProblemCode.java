@@ -10,7 +10,7 @@ public enum ProblemCode {
 
     // ---- the process ----
 
-    HALTED("Start the node again, and send us the bug report in its log"),
+    HALTED("Start the node again, and pass on the bug report in its log, as SECURITY.md says"),
     LOOP_STALLED("Check whether the machine swaps or a command runs for long (SLOWLOG GET)"),
     SHUTTING_DOWN("Wait for its end, or cancel it with SHUTDOWN ABORT"),
     LOADING("Wait until the data are loaded"),
@@ -22,7 +22,7 @@ public enum ProblemCode {
     CLIENTS_FULL("Close idle clients, or raise maxclients and the limit of open files"),
     /** A planned change of the owner would close clients of the standalone port. Its fact is {@code missing-files}. */
     FILES_SCARCE("Raise the limit of open files to twice maxclients and 128 more; prlimit does so for a running node"),
-    INTERNAL_FAULT("Send us the bug report in the node's log"),
+    INTERNAL_FAULT("Pass on the bug report in the node's log, as SECURITY.md says"),
 
     // ---- the cluster ----
 
@@ -100,7 +100,22 @@ public enum ProblemCode {
     FOLLOWING_STALLED("Correct what the cause names, or end the following"),
     /** The node of the problem does not tell its standalone and Sentinel ports. */
     SENTINEL_PORTS("Upgrade the other node, and allow masteruser the command CLUSTER PORTS"),
-    SOURCE_FAILED("Start the database or service, or correct the definition of the source");
+    SOURCE_FAILED("Start the database or service, or correct the definition of the source"),
+
+    // ---- a pair of sites. The facts of each problem are "other", the address of the other site, and "epoch" ----
+
+    SITE_UNCONFIRMED("Start the other site, or repair the line. If it has not taken over, run granary following --open"),
+    SITE_CLOSED("Give your applications the address of the other site, and run granary rejoin"),
+    /** A planned switch has closed the site. In epoch 0, the pair is being made. */
+    SITE_SWITCHING("Wait some seconds. If it lasts, run granary check"),
+    /** Its fact {@code state} is that of this site. */
+    OTHER_SITE_SILENT("Start the other site, or repair the line. If it is lost, run granary check"),
+    /** Its fact {@code state} is that of this site. */
+    OTHER_SITE_UNPAIRED("Find out whether the other site has lost its data, and run granary check"),
+    STANDBY_MISSING("Run granary rejoin for the other site"),
+    STANDBY_HELD("Allow a new copy with granary following --copy-again, or let this site take over"),
+    STANDBY_BEHIND("Correct what the cause names; then it continues by itself"),
+    STANDBY_COPYING("Wait for the copy");
 
     private final String advice;
 

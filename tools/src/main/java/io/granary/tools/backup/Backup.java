@@ -3,6 +3,7 @@ package io.granary.tools.backup;
 import io.granary.node.shared.SavedState;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
+import io.granary.persistence.rdb.RdbEntry;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.cluster.NodeReport;
@@ -16,12 +17,17 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -130,13 +136,39 @@ public final class Backup {
         }
     }
 
+    /**
+     * Makes this folder a backup with some keys of another one, and without its functions, users and settings. It replaces an earlier excerpt.
+     *
+     * @param wanted is asked for each key that counts in the other backup
+     */
+    public void excerpt(Backup whole, Predicate<RdbEntry> wanted) throws IOException {
+        Map<Path, SlotSet> counted = new LinkedHashMap<>();
+        whole.parts().forEach(part -> counted.merge(part.file(), part.slots(), SlotSet::plus));
+        Files.deleteIfExists(list(folder));
+        for (Map.Entry<Path, SlotSet> part : counted.entrySet()) {
+            RdbFile.excerpt(part.getKey(), folder.resolve(part.getKey().getFileName()),
+                    entry -> part.getValue().contains(KeyChoice.slot(entry.database(), entry.key().toArray())) && wanted.test(entry));
+        }
+        DISK.syncDirectory(folder);
+        JsonFile.write(list(folder), JsonFile.read(list(whole.folder)));
+    }
+
+    /** The replication IDs of the snapshots. */
+    public Set<String> histories() throws IOException {
+        Set<String> ids = new HashSet<>();
+        for (Path file : files(FILE_PREFIX + "*" + FILE_SUFFIX)) {
+            RdbFile.fact(file, "repl-id").ifPresent(ids::add);
+        }
+        return ids;
+    }
+
     /** How much of the snapshots has arrived. From any thread. */
     public long bytesReceived() {
         return bytesReceived.sum();
     }
 
     /** Whether the folder holds a backup. */
-    boolean isComplete() {
+    public boolean isComplete() {
         return Files.exists(folder.resolve(NodeList.NAME));
     }
 

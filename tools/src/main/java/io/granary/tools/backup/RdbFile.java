@@ -2,27 +2,40 @@ package io.granary.tools.backup;
 
 import io.granary.persistence.rdb.Crc64;
 import io.granary.persistence.rdb.RdbDialect;
+import io.granary.persistence.rdb.RdbEntry;
+import io.granary.persistence.rdb.RdbExcerpt;
+import io.granary.persistence.rdb.RdbReader;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
 
-/** Checks whether a file is a complete RDB: its first bytes, its last bytes, and the checksum of everything in between. */
+/** Works on an RDB as a file. */
 final class RdbFile {
 
     private static final int CHECKSUM_BYTES = 8;
     private static final byte END = (byte) 0xFF;
     private static final int PIECE_BYTES = 1 << 20;
+    private static final int FACT_CHARS_MAX = 256;
 
     private RdbFile() {}
 
-    /** @throws IOException that names the file and what is wrong with it */
+    /**
+     * Checks whether a file is a complete RDB: its first bytes, its last bytes, and the checksum of everything in between.
+     *
+     * @throws IOException that names the file and what is wrong with it
+     */
     static void check(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ); Arena arena = Arena.ofConfined()) {
             long bytes = channel.size();
@@ -43,6 +56,24 @@ final class RdbFile {
                 throw new IOException(file + " is damaged: its checksum is wrong");
             }
         }
+    }
+
+    /** Writes a durable RDB with some keys of another one. */
+    static void excerpt(Path whole, Path excerpt, Predicate<RdbEntry> wanted) throws IOException {
+        try (FileChannel in = FileChannel.open(whole, StandardOpenOption.READ); Arena arena = Arena.ofConfined();
+                RdbReader reader = new RdbReader(in, in.size(), true, Integer.MAX_VALUE); DiskOutput out = DiskOutput.to(excerpt)) {
+            RdbExcerpt.write(reader, in.map(FileChannel.MapMode.READ_ONLY, 0, in.size(), arena), wanted, Channels.newChannel(out));
+            out.sync();
+        }
+    }
+
+    /** The value of an auxiliary field at the beginning of an RDB. */
+    static Optional<String> fact(Path file, String name) throws IOException {
+        Map<String, String> facts = new HashMap<>();
+        try (FileChannel in = FileChannel.open(file, StandardOpenOption.READ); RdbReader reader = new RdbReader(in, in.size(), false, 0)) {
+            reader.readFacts((field, value) -> facts.put(field, value.text(FACT_CHARS_MAX)));
+        }
+        return Optional.ofNullable(facts.get(name));
     }
 
     private static ByteBuffer read(FileChannel channel, long from, int count) throws IOException {

@@ -58,7 +58,8 @@ public record Service(Level level, String text) {
     /** A primary that refuses this tool may also refuse its clients. */
     private static String served(Survey survey) {
         if (survey.owners().stream().noneMatch(owner -> owner.refused() || owner.locksOut())) {
-            return survey.isCluster() ? "All slots are served" : "Clients are served";
+            return !survey.isCluster() ? "Clients are served"
+                    : "All slots are served" + (SiteRole.of(survey).filter(SiteRole::isStandby).isPresent() ? " for reads" : "");
         }
         return survey.isCluster() ? "Each slot has an owner that runs" : "The primary runs";
     }

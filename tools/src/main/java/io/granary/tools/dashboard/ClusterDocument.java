@@ -9,6 +9,7 @@ import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.NodeEntry;
 import io.granary.tools.cluster.OpenSlot;
 import io.granary.tools.cluster.Service;
+import io.granary.tools.cluster.SiteRole;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.move.MigrationJob;
 import java.util.ArrayList;
@@ -31,11 +32,12 @@ import org.jspecify.annotations.Nullable;
  * @param warnings what an operator should know, although the cluster is ok
  * @param backup when the cluster was backed up last, in Unix seconds; 0 if that is not known
  * @param promise what the cluster promises, in one line; empty if its nodes do not tell
+ * @param site the part of the cluster in a pair of sites; null if it belongs to none
  * @param total the values of {@link Activity#NAMES}; null stands for an unknown one
  */
 record ClusterDocument(
         long at, boolean cluster, boolean ok, String service, String level, List<String> problems, List<String> warnings, int slots,
-        long backup, String promise, List<@Nullable Double> total, List<Node> nodes, List<Move> moves) {
+        long backup, String promise, @Nullable Map<String, Object> site, List<@Nullable Double> total, List<Node> nodes, List<Move> moves) {
 
     /**
      * @param shard the number of the shard; -1 if it is not known
@@ -66,7 +68,8 @@ record ClusterDocument(
         List<String> warnings = others.stream().filter(finding -> !finding.isProblem()).map(Finding::withAdvice).limit(PROBLEMS_SHOWN).toList();
         return new ClusterDocument(picture.atMs(), survey.isCluster(), findings.stream().noneMatch(Finding::isProblem), service.text(),
                 service.level().name().toLowerCase(Locale.ROOT), problems(others), warnings, picture.topology().slotsCovered(),
-                survey.lastBackup(), ClusterPromise.of(survey).map(ClusterPromise::text).orElse(""), values(picture.total()),
+                survey.lastBackup(), ClusterPromise.of(survey).map(ClusterPromise::text).orElse(""),
+                SiteRole.of(survey).map(SiteRole::facts).orElse(null), values(picture.total()),
                 picture.nodes().stream().map(node -> of(node, shards.getOrDefault(node.id(), -1), picture.topology())).toList(), moves(picture));
     }
 

@@ -5,6 +5,7 @@ import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.SiteRole;
 import io.granary.tools.cluster.StrayKeys;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
@@ -83,6 +84,7 @@ final class CheckCommand implements Callable<Integer> {
         if (hotKeys != null) {
             hotKeys.show(screen);
         }
+        SiteRole.of(survey).map(StatusCommand::site).ifPresent(screen::say);
         screen.say(verdict(survey.members(), ok, screen));
         if (backup > 0 && findings.stream().noneMatch(finding -> finding.kind() == Kind.BACKUP_OLD)) {
             screen.say("The last backup is " + StatusCommand.uptime(backupAge) + " old");
@@ -115,6 +117,7 @@ final class CheckCommand implements Callable<Integer> {
         facts.put("slots", survey.servedSlots());
         facts.put("currentEpoch", survey.answering().stream()
                 .mapToLong(report -> report.cluster().number("cluster_current_epoch")).max().orElse(-1));
+        SiteRole.of(survey).ifPresent(role -> facts.put("site", role.facts()));
         facts.put("problems", findings.stream().filter(Finding::isProblem).map(CheckCommand::facts).toList());
         facts.put("warnings", findings.stream().filter(finding -> !finding.isProblem()).map(CheckCommand::facts).toList());
         facts.put("nodes", survey.reports().stream().map(NodeFacts::of).toList());

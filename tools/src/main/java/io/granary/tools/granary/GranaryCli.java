@@ -33,7 +33,7 @@ public final class GranaryCli {
             CreateCommand.class, CheckCommand.class, FixCommand.class, InfoCommand.class,
             AddNodeCommand.class, DelNodeCommand.class, FailoverCommand.class, UpgradeCommand.class, UndoCommand.class,
             PromiseCommand.class, CallCommand.class, SetTimeoutCommand.class,
-            FollowCommand.class, FollowingCommand.class, TakeOverCommand.class, ImportCommand.class,
+            FollowCommand.class, FollowingCommand.class, TakeOverCommand.class, RejoinCommand.class, ImportCommand.class,
             ReshardCommand.class, RebalanceCommand.class, ApplyCommand.class,
             BackupCommand.class, RestoreCommand.class, CheckRdbCommand.class, CheckAofCommand.class, TopCommand.class,
             DashboardCommand.class,

@@ -13,8 +13,10 @@ import io.granary.tools.cluster.Finding.Urgency;
 import io.granary.tools.cluster.NodeEntry;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Service;
+import io.granary.tools.cluster.SiteRole;
 import io.granary.tools.cluster.StandaloneReport;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.following.PairState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -69,6 +71,7 @@ final class StatusCommand implements Callable<Integer> {
             }
             builds(survey).ifPresent(screen::say);
             ClusterPromise.of(survey).ifPresent(screen::say);
+            SiteRole.of(survey).map(StatusCommand::site).ifPresent(screen::say);
             screen.say(seeds.namesAnother(survey) ? screen.doubtful("No answer; " + Seeds.OTHER_NODE) : summary(survey, screen));
             otherTasks(survey).forEach(screen::say);
             standaloneServers(survey).forEach(screen::say);
@@ -88,6 +91,15 @@ final class StatusCommand implements Callable<Integer> {
         List<NodeReport> nodes = survey.answering();
         return nodes.stream().findFirst().map(first -> nodes.stream().allMatch(node -> node.build().equals(first.build()))
                 ? "Version: " + first.build() : "Versions: " + Checkup.buildsText(nodes));
+    }
+
+    static String site(SiteRole role) {
+        if (!role.isStandby()) {
+            return "This site is " + role.state() + (role.otherState().equals("standby") ? "; its standby is " : "; the other site is ") + role.other();
+        }
+        long upToMs = role.completeUpToMs();
+        return "This site is the standby of " + role.other()
+                + (upToMs < 0 ? "" : upToMs == 0 ? ": not complete yet" : ": complete up to " + PairState.time(upToMs));
     }
 
     private static Table table(Survey survey) {
@@ -190,6 +202,7 @@ final class StatusCommand implements Callable<Integer> {
         facts.put("nodes", survey.reports().stream().map(NodeFacts::of).toList());
         facts.put("problems", Checkup.all(survey, 0).stream().filter(Finding::isProblem).map(CheckCommand::facts).toList());
         ClusterPromise.of(survey).ifPresent(promise -> facts.put("promise", promise.facts()));
+        SiteRole.of(survey).ifPresent(role -> facts.put("site", role.facts()));
         differences.ifPresent(found -> facts.put("differences", found.stream().map(difference -> Map.of(
                 "item", difference.item(), "nodes", difference.nodes().stream().map(Address::toString).toList())).toList()));
         return facts;

@@ -26,7 +26,7 @@ final class Operator {
     private static final Pattern ADDRESS = Pattern.compile("127\\.0\\.0\\.1:\\d+");
     private static final Pattern START = Pattern.compile("[Ss]tart ((?:127|the node )[^;]*)");
     /** A command ends with its clause. */
-    private static final Pattern COMMAND = Pattern.compile("[Rr]un granary (.*?)(?=;|\\. |$)");
+    static final Pattern COMMAND = Pattern.compile("[Rr]un granary (.*?)(?=;|\\. |$)");
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
     private static final Pattern LOSS = Pattern.compile("slots? \\(([-\\d ]+)\\).* are lost");
     private static final String QUESTION = "(type 'yes' to accept)";

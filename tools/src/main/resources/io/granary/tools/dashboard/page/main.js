@@ -7,6 +7,7 @@ import * as commands from './commands.js';
 import {find, make, say} from './elements.js';
 import * as keys from './keys.js';
 import {amount, bytes, duration, plural} from './numbers.js';
+import * as pair from './pair.js';
 import {listen, on} from './server.js';
 import * as sizes from './sizes.js';
 import * as slots from './slots.js';
@@ -25,6 +26,7 @@ let arrived = 0;
 
 function draw() {
   if (!latest || find('cluster').hidden) return;
+  pair.show(latest);
   topology.show(latest, charts.chosen(), choose);
   slots.show(latest);
   charts.show(latest);

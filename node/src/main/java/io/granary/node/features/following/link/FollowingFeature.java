@@ -28,6 +28,7 @@ public final class FollowingFeature implements NodeFeature {
     private final AwaitedReplica awaited;
     private final FollowCommands commands;
     private final FollowingSection section;
+    private final PairProblems pairProblems;
 
     public FollowingFeature(boolean clustered, FollowedCommand followed, LinkServices services, AwaitedReplica awaited, Disk disk) {
         this.clustered = clustered;
@@ -38,8 +39,10 @@ public final class FollowingFeature implements NodeFeature {
         runner = new Runner(services, disk, services.configuration().directory().resolve("following"), following::inForce, plans::end);
         watch = new SiteWatch(services, runner.completeness()::upToMs);
         watch.onRound(runner.completeness()::heard);
-        Map<String, Body<NodeCall>> subcommands = new HashMap<>(new PairCommands(services, plans, watch).subcommands());
         FollowedDocument document = new FollowedDocument(services);
+        section = new FollowingSection(following, runner, watch, document, services.history());
+        pairProblems = new PairProblems(services, runner, watch, section::problemOfRunner);
+        Map<String, Body<NodeCall>> subcommands = new HashMap<>(new PairCommands(services, plans, watch, pairProblems::keepsUp).subcommands());
         watch.onRound(document::heard);
         subcommands.put("SHARED", document::export);
         LostSite lost = new LostSite(services, plans, runner, watch);
@@ -57,7 +60,6 @@ public final class FollowingFeature implements NodeFeature {
         });
         commands = new FollowCommands(clustered, following, plans, followed,
                 call -> subcommands.getOrDefault(call.request().toText(2).toUpperCase(Locale.ROOT), reports).run(call));
-        section = new FollowingSection(following, runner, watch, document, services.history());
     }
 
     @Override
@@ -73,6 +75,7 @@ public final class FollowingFeature implements NodeFeature {
     @Override
     public void report(ProblemReport report) {
         section.report(report);
+        pairProblems.report(report);
     }
 
     @Override

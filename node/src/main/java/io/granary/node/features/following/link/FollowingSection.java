@@ -63,6 +63,7 @@ final class FollowingSection implements InfoSection {
             out.field("site_pair", site.pair().id()).field("site_state", state.text()).field("site_epoch", site.epoch())
                     .field("site_other", site.pair().other()).field(Primary.FORMER_IDS, history.ids().former().stream()
                             .map(former -> former.id() + "=" + former.end()).collect(Collectors.joining(",")));
+            watch.otherState().ifPresent(other -> out.field("site_other_state", other));
         }
         FollowPlan plan = following.inForce();
         if (plan == null || !runner.runs(plan)) {
@@ -81,18 +82,19 @@ final class FollowingSection implements InfoSection {
         }
     }
 
-    /** Reports a following that stands still. */
+    /** Reports a move-in that stands still. */
     void report(ProblemReport report) {
         FollowPlan plan = following.inForce();
         String problem = plan == null || !runner.runs(plan) ? null : problemOfRunner(runner.links().stream().map(Link::status).toList());
-        if (plan != null && problem != null) {
+        if (plan != null && !plan.isOfPair() && problem != null) {
             String source = plan.host() + ":" + plan.port();
             report.add(Problem.of(ProblemCode.FOLLOWING_STALLED, Effect.AT_RISK,
                     "does not keep up with " + source + ", which the cluster follows: " + problem).fact("source", source));
         }
     }
 
-    private @Nullable String problemOfRunner(List<LinkStatus> links) {
+    /** Why the runner with these links does not keep up; null if it does. */
+    @Nullable String problemOfRunner(List<LinkStatus> links) {
         String problem = links.isEmpty() ? runner.problem() : problem(links);
         return problem == null ? document.problem() : problem;
     }

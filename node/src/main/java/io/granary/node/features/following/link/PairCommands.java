@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /**
  * The subcommands of CLUSTER FOLLOW for a pair. A node of 0.2.0 answers each of them with a syntax error.
@@ -43,8 +44,10 @@ final class PairCommands {
     private final PlanChanges plans;
     private final Pairing pairing;
     private final Answers answers;
+    private final BooleanSupplier keepsUp;
 
-    PairCommands(LinkServices services, PlanChanges plans, SiteWatch watch) {
+    PairCommands(LinkServices services, PlanChanges plans, SiteWatch watch, BooleanSupplier keepsUp) {
+        this.keepsUp = keepsUp;
         this.services = services;
         this.plans = plans;
         following = services.following();
@@ -93,7 +96,7 @@ final class PairCommands {
             } else if (!id.isEmpty()) {
                 awaitPair(id);
             }
-            return Frame.Bulk.of(SiteReport.text(services, services.awaitLease(), tls));
+            return Frame.Bulk.of(SiteReport.text(services, services.awaitLease(), tls) + (keepsUp.getAsBoolean() ? SiteReport.KEEPS_UP : ""));
         });
     }
 

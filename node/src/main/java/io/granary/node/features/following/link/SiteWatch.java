@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -249,6 +250,17 @@ final class SiteWatch implements AutoCloseable {
     /** For how long no node of the other site has answered this runner; 0 on other nodes. */
     long silentMs() {
         return other == null ? 0 : TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - heardNanos);
+    }
+
+    /** The state of the other site in the last round, or {@code silent}; empty unless this node is the runner and has finished a round. */
+    Optional<String> otherState() {
+        Round round = latest;
+        Site site = following.site();
+        if (round == null || site == null) {
+            return Optional.empty();
+        }
+        SiteReport newest = newest(round.of(site));
+        return Optional.of(newest != null ? newest.state() : round.reports().isEmpty() ? "silent" : SiteReport.NONE);
     }
 
     /** Why no node of the other site has answered in the last round, or null. */

@@ -1,0 +1,92 @@
+package io.granary.tools.cluster;
+
+import io.granary.node.problem.ProblemCode;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * What an operator should do about a problem of a pair of sites. A command that lets a site accept writes comes last, after its condition: only
+ * the operator can know whether the other site is gone or only cut off.
+ */
+final class SiteAdvice {
+
+    private static final Set<ProblemCode> OF_OTHER_SITE = Set.of(ProblemCode.OTHER_SITE_SILENT, ProblemCode.OTHER_SITE_UNPAIRED);
+
+    private final Survey survey;
+    private final NodeProblem problem;
+    private final String other;
+
+    SiteAdvice(Survey survey, NodeProblem problem) {
+        this.survey = survey;
+        this.problem = problem;
+        other = problem.facts().getOrDefault("other", "HOST:PORT");
+    }
+
+    /** A sentence without its full stop. */
+    String text() {
+        return switch (problem.known()) {
+            case SITE_UNCONFIRMED -> cause().orElse("Wait for the answer of that site. If it lasts, run " + there("status", ""));
+            case SITE_CLOSED -> cause().orElse("Give your applications the address of that site. To save the writes that it lacks, and to "
+                    + "follow it, run " + survey.command("rejoin", surplus()));
+            case SITE_SWITCHING -> problem.number("epoch", 0) == 0
+                    ? "Unless granary follow is running, run " + pairing(other, here())
+                    : cause().orElse("Wait some seconds. If it lasts although " + other + " is active, run " + survey.command("rejoin", surplus()));
+            case OTHER_SITE_SILENT -> "Start the site of " + other + ", or repair the line to it; " + withoutOtherSite();
+            case OTHER_SITE_UNPAIRED -> withStranger();
+            case STANDBY_MISSING -> "To save the writes that only that site has, and to make it the standby, run " + there("rejoin", surplus());
+            case STANDBY_BEHIND -> "It continues by itself when the cause has ended. To check that site, run " + there("status", "");
+            case STANDBY_HELD -> "To give these keys up, run " + survey.command("following", "--copy-again") + "; to keep them, stop the site of "
+                    + other + ", and run " + survey.command("take-over", "--lost");
+            case STANDBY_COPYING -> "Wait for the copy; " + survey.command("following", "") + " shows how far it is";
+            case null, default -> problem.advice();
+        };
+    }
+
+    /** Only the owner of slot 0 knows whether the other site answers. */
+    private Optional<String> cause() {
+        return survey.complaints().filter(each -> each.problem().isOneOf(OF_OTHER_SITE)).findFirst()
+                .map(root -> survey.sentence(root) + ". " + new SiteAdvice(survey, root.problem()).text());
+    }
+
+    private String withoutOtherSite() {
+        return switch (state()) {
+            case "active" -> "if it is lost for good, run " + survey.command("following", "--stop");
+            case "unconfirmed" -> "if it has not taken over, run " + survey.command("following", "--open");
+            default -> "if it is lost, run " + survey.command("take-over", "--lost");
+        };
+    }
+
+    private String withStranger() {
+        String end = survey.command("following", "--stop");
+        return switch (state()) {
+            case "active" -> "If it is empty, run " + pairing(here(), other) + "; to go on without a standby, run " + end;
+            case "unconfirmed" -> "If it has not taken over, run " + survey.command("following", "--open");
+            default -> "If it has lost its data, run " + survey.command("take-over", "--lost") + "; to end the pair here too, run " + end;
+        };
+    }
+
+    private String state() {
+        return problem.facts().getOrDefault("state", "");
+    }
+
+    private String surplus() {
+        return "--surplus surplus-" + problem.number("epoch", 0);
+    }
+
+    private String here() {
+        return survey.answering().getFirst().address().toString();
+    }
+
+    private String pairing(String active, String standby) {
+        return command("follow " + active + " " + standby + " --standby");
+    }
+
+    /** A command for the other site. */
+    private String there(String verb, String arguments) {
+        return command(verb + " " + other + (arguments.isEmpty() ? "" : " " + arguments));
+    }
+
+    private String command(String words) {
+        return survey.caller().program() + " " + words + survey.caller().options();
+    }
+}
