@@ -3,8 +3,14 @@ package io.granary.tools.sites;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.SimulatedServer;
+import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 
@@ -124,6 +130,93 @@ class WhatComesAlongTest extends TwoSites {
         standalone(eu, "FLUSHALL");
         soon(() -> assertThat(standalone(us, "SELECT 4", "DBSIZE")).isEqualTo("(integer) 0"));
         assertThat(us.contents()).hasSize(1);
+    }
+
+    private void addNotedList(String key) {
+        require(eu.ask("RPUSH", key, 1, 2));
+        require(eu.ask("LIMIT", key, "MAXLEN", 3));
+        require(eu.ask(eu.owner(Slot.of(key.getBytes(StandardCharsets.US_ASCII))), "BLESS", "SET", key, "NO-EVICT"));
+    }
+
+    @Simulated
+    void limitsAndProtectionsArriveInSnapshotsInTheLogAndWithMovedSlots() {
+        start(new Shape(2, 0), new Shape(1, 0));
+        List<String> keys = List.of("in snapshot", "in log", "b");
+        addNotedList("in snapshot");
+        addNotedList("b");
+        pair();
+        addNotedList("in log");
+        int slot = Slot.of("b".getBytes(StandardCharsets.US_ASCII));
+        assertThat(eu.ask(eu.owner(slot), "CLUSTER", "SETSLOT", slot, "MIGRATING", eu.id(eu.servers().get(1)))).contains("do not move key by key");
+        eu.moveSlot(slot, eu.servers().get(1));
+
+        keys.forEach(key -> require(eu.ask("RPUSH", key, 3, 4)));
+
+        soon(() -> assertThat(us.contents()).isEqualTo(eu.contents()));
+        assertThat(keys).allSatisfy(key -> {
+            assertThat(us.ask("LLEN", key)).isEqualTo("3");
+            assertThat(us.ask("GETLIMIT", key)).contains("MAXLEN", "3");
+            assertThat(atFirst(us, "BLESS", "GET", key)).contains("NO-EVICT");
+        });
+        assertThat(eu.sum("stats", "sync_full")).isEqualTo(2);
+    }
+
+    @Simulated
+    void aFlushAndItsUndoArrive() {
+        start(new Shape(1, 0), new Shape(2, 0), "--undo-flush-seconds", "600");
+        require(eu.ask("SET", "key", 1));
+        standalone(eu, "SET job 1");
+        pair();
+
+        require(eu.ask("FLUSHALL"));
+        standalone(eu, "FLUSHALL");
+        soon(() -> assertThat(standalone(us, "DBSIZE")).isEqualTo("(integer) 0"));
+        assertThat(us.contents()).isEmpty();
+        assertThat(standalone(us, "UNDO FLUSHALL")).contains(REFUSAL);
+        require(atFirst(eu, "UNDO", "FLUSHALL"));
+        standalone(eu, "UNDO FLUSHALL");
+
+        soon(() -> assertThat(standalone(us, "DBSIZE")).isEqualTo("(integer) 1"));
+        assertThat(us.contents()).containsOnlyKeys("key");
+    }
+
+    @Simulated
+    void theSiteThatReturnsGetsTheUsersOfTheActiveOneAlthoughItsOwnAreLater() {
+        start(new Shape(1, 0), new Shape(1, 0));
+        require(atFirst(eu, "ACL", "SETUSER", "shop", "on", ">first"));
+        pair();
+        line.cut();
+        assertThat(us.granary("take-over", us.address(), "--lost", "--yes").code()).isZero();
+        require(atFirst(us, "ACL", "SETUSER", "shop", "resetpass", ">active"));
+        standalone(us, "SELECT 2", "SET job active");
+        Pause.ms(1000);
+        require(atFirst(eu, "ACL", "SETUSER", "shop", "resetpass", ">surplus"));
+        require(atFirst(eu, "FUNCTION", "LOAD", library("surplus", 1)));
+        standalone(eu, "SELECT 2", "SET surplus 1");
+
+        line.heal();
+        soon(() -> assertThat(atFirst(eu, "CLUSTER", "FOLLOW", "REJOIN", 1)).isEqualTo("OK"));
+
+        soon(() -> assertThat(standalone(eu, "SELECT 2", "KEYS *")).isEqualTo("1) \"job\""));
+        soon(() -> assertThat(List.of(eu, us)).allSatisfy(site -> {
+            assertThat(atFirst(site, "AUTH", "shop", "active")).isEqualTo("OK");
+            assertThat(atFirst(site, "FUNCTION", "LIST")).doesNotContain("surplus");
+        }));
+    }
+
+    @Simulated
+    void theLoginOfThePairOutlivesAclLoad() throws IOException {
+        Path users = Files.writeString(folder.resolve("users.acl"), "user shop on >first\n");
+        start(new Shape(1, 0), List.of("--aclfile", users.toString()), new Shape(1, 0), List.of());
+        pair();
+
+        Files.writeString(users, "user shop on >second\n");
+        require(atFirst(eu, "ACL", "LOAD"));
+        line.reset();
+        require(eu.ask("SET", "key", 1));
+
+        soon(() -> assertThat(us.contents()).containsOnlyKeys("key"));
+        soon(() -> assertThat(atFirst(us, "AUTH", "shop", "second")).isEqualTo("OK"));
     }
 
     @Simulated

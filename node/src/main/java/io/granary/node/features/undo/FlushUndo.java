@@ -22,6 +22,7 @@ import io.granary.node.problem.ProblemReport;
 import io.granary.node.system.Clock;
 import io.granary.resp.ReplyWriter;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.FeatureLevel;
@@ -140,6 +141,10 @@ public final class FlushUndo implements NodeFeature {
         }
         if (condition.replica() && !(moved && keyspace.clustered())) {
             throw Errors.err("UNDO brings keys back on a primary. Its replicas follow");
+        }
+        CommandException ofSite = condition.refusalBySite();
+        if (ofSite != null) {
+            throw ofSite;
         }
         Command<NodeCall> restore = services.table().get().find("RESTORE");
         if (restore == null) {

@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.persistence.disk.Disk;
+import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.packed.NativeBytes;
 import java.io.EOFException;
 import java.io.IOException;
@@ -9,9 +10,10 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 
 /**
- * The file with the keys of a slot that has moved at the upstream. The owner keeps its keys until all new ones are here. Each key is the
+ * The file with the keys of a slot that has moved at the upstream. The owner keeps its keys until all new ones are here. Each entry is the
  * number of its database, a length, and a request. For one thread.
  */
 final class ReceivedSlot implements AutoCloseable {
@@ -27,7 +29,7 @@ final class ReceivedSlot implements AutoCloseable {
     /** What is not written yet. */
     private final NativeBytes pending = new NativeBytes();
 
-    private long keys;
+    private long requests;
 
     ReceivedSlot(Folder folder) throws IOException {
         disk = folder.disk();
@@ -36,12 +38,24 @@ final class ReceivedSlot implements AutoCloseable {
     }
 
     void add(UpstreamSlots.Value value) throws IOException {
+        MemorySegment key = MemorySegment.ofArray(value.key());
+        add(value.database(), out -> Requests.restore(out, key, value.payload(), value.expiryMs()));
+        if (value.blessed()) {
+            add(value.database(), out -> Requests.bless(out, key));
+        }
+        CollectionLimit limit = value.limit();
+        if (limit != null) {
+            add(value.database(), out -> Requests.limit(out, key, limit));
+        }
+    }
+
+    private void add(int database, Consumer<NativeBytes> request) throws IOException {
         long head = pending.length();
         pending.resize(head + HEAD_BYTES);
-        Requests.restore(pending, MemorySegment.ofArray(value.key()), value.payload(), value.expiryMs());
-        pending.segment().set(ValueLayout.JAVA_LONG_UNALIGNED, head, value.database());
+        request.accept(pending);
+        pending.segment().set(ValueLayout.JAVA_LONG_UNALIGNED, head, database);
         pending.segment().set(ValueLayout.JAVA_LONG_UNALIGNED, head + Long.BYTES, pending.length() - head - HEAD_BYTES);
-        keys++;
+        requests++;
         if (pending.length() >= PIECE_BYTES) {
             flush();
         }
@@ -59,7 +73,7 @@ final class ReceivedSlot implements AutoCloseable {
     void send(int slot, Owners owners, Progress progress) throws IOException {
         try (ReadableByteChannel content = disk.open(file); SnapshotBatch batch = new SnapshotBatch()) {
             int database = 0;
-            for (long key = 0; key < keys; key++) {
+            for (long i = 0; i < requests; i++) {
                 pending.clear();
                 read(content, HEAD_BYTES, pending);
                 int next = (int) pending.segment().get(ValueLayout.JAVA_LONG_UNALIGNED, 0);

@@ -2,6 +2,7 @@ package io.granary.node.features.following.link;
 
 import io.granary.resp.Request;
 import io.granary.resp.RequestWriter;
+import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.packed.NativeBytes;
 import java.lang.foreign.MemorySegment;
 
@@ -46,5 +47,21 @@ final class Requests {
         for (String option : options) {
             restore.argument(option);
         }
+    }
+
+    /** Protects a key from eviction. The payload of RESTORE does not say this. */
+    static void bless(NativeBytes out, MemorySegment key) {
+        RequestWriter<RuntimeException> bless = begin(out, "BLESS", 4);
+        bless.argument("SET");
+        bless.argument(key);
+        bless.argument("NO-EVICT");
+    }
+
+    /** Limits a collection. The payload of RESTORE does not say this either. */
+    static void limit(NativeBytes out, MemorySegment key, CollectionLimit limit) {
+        RequestWriter<RuntimeException> request = begin(out, "LIMIT", 4);
+        request.argument(key);
+        request.argument(limit.word());
+        request.argument(limit.most());
     }
 }

@@ -2,6 +2,7 @@ package io.granary.node.features.following.link;
 
 import io.granary.modules.DataTypes;
 import io.granary.persistence.rdb.DumpPayload;
+import io.granary.persistence.rdb.LimitField;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.persistence.rdb.RdbReader;
@@ -38,6 +39,8 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
     private final long done;
     private long batches;
     private int database;
+    /** That of the last key. */
+    private int slot;
     private volatile long keys;
     /**
      * @param from the place from which the copy continues
@@ -87,16 +90,16 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
             database = entry.database();
         }
         keys++;
-        int slot = target.slotOf(database, entry.key());
+        slot = target.slotOf(database, entry.key());
         if (slots.contains(slot) && !LeftOut.hasKey(entry.key().segment(), entry.key().length())) {
-            restore(slot, entry);
+            restore(entry);
         }
         if (batch.isFull()) {
             endBatch();
         }
     }
 
-    private void restore(int slot, RdbEntry entry) throws IOException {
+    private void restore(RdbEntry entry) throws IOException {
         NativeBytes key = entry.key();
         String[] idle = entry.idleSeconds() == RdbEntry.NONE ? new String[0]
                 : new String[] {"IDLETIME", Long.toString(entry.idleSeconds())};
@@ -104,6 +107,18 @@ final class SnapshotSteps implements RdbVisitor, AutoCloseable {
             MemorySegment payload = payload(entry.value(), arena);
             NativeBytes out = batch.request(slot);
             Requests.restore(out, key.segment().asSlice(0, key.length()), payload, entry.expiryMs(), idle);
+        }
+        if (target.isStandby() && entry.isBlessed()) {
+            Requests.bless(batch.request(slot), key.segment().asSlice(0, key.length()));
+        }
+    }
+
+    /** The limit of a collection comes after its value. */
+    @Override
+    public void auxiliary(String name, NativeBytes value) {
+        LimitField field = target.isStandby() && name.equals(LimitField.NAME) ? LimitField.of(value) : null;
+        if (field != null && slots.contains(slot)) {
+            Requests.limit(batch.request(slot), value.segment().asSlice(field.keyOffset(), value.length() - field.keyOffset()), field.limit());
         }
     }
 

@@ -10,6 +10,7 @@ import io.granary.resp.ProtocolException;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
+import io.granary.slots.keyspace.CollectionLimit;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.packed.NativeBytes;
 import java.io.ByteArrayOutputStream;
@@ -60,6 +61,8 @@ final class UpstreamSlots implements AutoCloseable {
     private final Deque<Name> unread = new ArrayDeque<>();
     private final byte[] lifetime;
     private final boolean hasExpiryTimes;
+    /** Whether the upstream surely knows BLESS and LIMIT. */
+    private final boolean hasNotes;
     private final List<Integer> databases;
     /** The time of the upstream in the last answer. */
     private long nowMs;
@@ -78,8 +81,9 @@ final class UpstreamSlots implements AutoCloseable {
      *
      * @param payload as DUMP returns it; valid until the next value is read
      * @param expiryMs since 1970, or -1
+     * @param blessed whether the key is protected from eviction. Only a standby asks for this, and for the limit
      */
-    record Value(int database, byte[] key, MemorySegment payload, long expiryMs) {}
+    record Value(int database, byte[] key, MemorySegment payload, long expiryMs, boolean blessed, @Nullable CollectionLimit limit) {}
 
     private record Name(int database, byte[] key) {}
 
@@ -133,6 +137,7 @@ final class UpstreamSlots implements AutoCloseable {
     UpstreamSlots(Server server, FollowPlan plan, LinkServices services) throws IOException {
         connection = services.nodes().openBytes(server.address(), plan.tls());
         payload = new NativeBytes();
+        hasNotes = plan.isOfPair();
         try {
             Login login = new Login(plan.username(), plan.password());
             if (!login.isEmpty()) {
@@ -289,6 +294,10 @@ final class UpstreamSlots implements AutoCloseable {
             for (byte[] key : names.keys()) {
                 select(names.database(), out);
                 out.writeBytes(RequestEncoder.encode(lifetime, key));
+                if (hasNotes) {
+                    out.writeBytes(RequestEncoder.encode(bytes("BLESS"), bytes("GET"), key));
+                    out.writeBytes(RequestEncoder.encode(bytes("GETLIMIT"), key));
+                }
                 out.writeBytes(RequestEncoder.encode(DUMP, key));
             }
         }
@@ -305,7 +314,7 @@ final class UpstreamSlots implements AutoCloseable {
             nextValue();
         }
         int selects = databases.size() > 1 ? 1 : 0;
-        int queued = 3 + question.sections().size() + question.names.size() * (selects + 1) + question.keys() * (selects + 2);
+        int queued = 3 + question.sections().size() + question.names.size() * (selects + 1) + question.keys() * (selects + (hasNotes ? 4 : 2));
         for (int i = 0; i < queued; i++) {
             Frame reply = next();
             if (reply.isError()) {
@@ -345,13 +354,16 @@ final class UpstreamSlots implements AutoCloseable {
         for (Name name = unread.poll(); name != null; name = unread.poll()) {
             requireSelected();
             long lifetimeMs = Long.parseLong(require(next()).text());
+            boolean blessed = hasNotes && !note().isEmpty();
+            List<Frame> limit = hasNotes ? note() : List.of();
             String line = line();
             if (line.matches(STRING)) {
                 payload.clear();
                 read(Long.parseLong(line.substring(1)), bytes -> payload.append(MemorySegment.ofBuffer(bytes), 0, bytes.remaining()));
                 line();
                 return new Value(name.database(), name.key(), payload.segment().asSlice(0, payload.length()),
-                        lifetimeMs < 0 || hasExpiryTimes ? lifetimeMs : nowMs + lifetimeMs);
+                        lifetimeMs < 0 || hasExpiryTimes ? lifetimeMs : nowMs + lifetimeMs, blessed,
+                        limit.isEmpty() ? null : new CollectionLimit(limit.getFirst().text().equals("MAXBYTES"), Long.parseLong(limit.getLast().text())));
             }
             // the key may have expired
             if (!line.equals("$-1")) {
@@ -359,6 +371,11 @@ final class UpstreamSlots implements AutoCloseable {
             }
         }
         return null;
+    }
+
+    /** The reply to BLESS GET or GETLIMIT. A key that has expired gets an error. */
+    private List<Frame> note() throws IOException {
+        return next() instanceof Frame.Array array ? array.items() : List.of();
     }
 
     /** Why a slot could not be read at last. */

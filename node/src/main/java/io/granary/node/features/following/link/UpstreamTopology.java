@@ -10,6 +10,7 @@ import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -39,6 +40,8 @@ final class UpstreamTopology implements AutoCloseable {
     private boolean asking;
     private Members latest = new Members(List.of(), Set.of(), Set.of());
     private @Nullable String problem;
+    /** Is asked first. Each server that has gone since the plan began would otherwise delay each answer by a timeout. */
+    private @Nullable Server answered;
 
     /**
      * What the upstream says about itself at one moment.
@@ -109,14 +112,16 @@ final class UpstreamTopology implements AutoCloseable {
 
     private void ask() {
         Members found = null;
+        Server answering = null;
         String reason = null;
         List<Server> servers;
         synchronized (this) {
-            servers = List.copyOf(known);
+            servers = known.stream().sorted(Comparator.comparing(server -> !server.equals(answered))).toList();
         }
         for (Server server : servers) {
             try {
                 found = ask(server);
+                answering = server;
                 reason = null;
                 break;
             } catch (IOException failure) {
@@ -125,6 +130,7 @@ final class UpstreamTopology implements AutoCloseable {
         }
         synchronized (this) {
             asking = false;
+            answered = answering;
             problem = reason;
             if (found != null && !found.shards().isEmpty()) {
                 latest = found;
