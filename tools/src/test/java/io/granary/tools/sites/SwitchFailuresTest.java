@@ -102,7 +102,7 @@ class SwitchFailuresTest extends TwoSites {
     private void switchTo(Site next, Step step, Fault fault) {
         Simulation.note("the switch to " + next + " is disturbed at " + step);
         int first = Simulation.lines().size();
-        CompletableFuture<Run> run = CompletableFuture.supplyAsync(() -> next.granary("take-over", next.address()), task -> new Thread(task).start());
+        CompletableFuture<Run> run = CompletableFuture.supplyAsync(() -> next.granary("take-over", next.address()), Thread.ofPlatform()::start);
         for (int index = first; !hasState(index, step.state, run); index++) {
             assertThat(index - first).isLessThan(1000);
         }
