@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("soak")
 class SwitchFailuresTest extends TwoSites {
 
-    private static final int LINE_MS = 10_000;
+    private static final int LINE_MS = 15_000;
     /** Longer than all timeouts of a switch. */
     private static final int FAULT_MS = 8000;
 

@@ -57,6 +57,8 @@ final class SiteSwitch {
     private static final long LAST_CHANGES_MS = 3000;
     private static final int ANSWER_MS = 30_000;
     private static final long TURN_MS = 5000;
+    private static final long WHOLE_ROUND_MS = 5000;
+    private static final long ROUND_POLL_NANOS = 50_000_000;
     private static final long REPLICAS_MS = 200;
     private static final long POLL_NANOS = 500_000;
     /** The name of the switch point beside the stored links. */
@@ -97,6 +99,7 @@ final class SiteSwitch {
      * @throws IOException if the old site may be closed. If it is, the runners complete the switch
      */
     private String run() throws IOException {
+        awaitWholeRound();
         takeTurn();
         try {
             Site site = following.requireSite();
@@ -111,6 +114,19 @@ final class SiteSwitch {
         } finally {
             turn.unlock();
         }
+    }
+
+    /** A node that has just returned is missing in the rounds for some seconds. A node that is down only delays the switch. */
+    private void awaitWholeRound() {
+        long lateNanos = services.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(WHOLE_ROUND_MS);
+        while (!isWhole(watch.latest()) && services.clock().nanos() - lateNanos < 0) {
+            LockSupport.parkNanos(ROUND_POLL_NANOS);
+        }
+    }
+
+    private static boolean isWhole(@Nullable Round round) {
+        return round != null && !round.reports().isEmpty()
+                && round.reports().stream().allMatch(report -> report.nodes().size() <= round.reports().size());
     }
 
     private void takeTurn() throws IOException {
