@@ -166,8 +166,9 @@ class LastingStandbyTest extends TwoSites {
         pair();
         SimulatedServer runner = us.runner();
         SimulatedServer owner = us.owner(Slot.COUNT - 1);
+        // the runner stores at most one checkpoint a second. The other keys rest, so no step shows their loss
         Pause.ms(2000);
-        write();
+        eu.ask("SET", "a", "last step");
         awaitEqual();
 
         us.ask(runner, "SAVE");
