@@ -9,9 +9,6 @@ import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.EmbeddedMachine;
 import io.granary.node.trial.TrialDisk;
-import io.granary.persistence.disk.Disk;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -27,27 +24,13 @@ final class DurableNode extends EmbeddedMachine {
         Host host = Simulation.newHost(name);
         host.enter();
         TrialDisk disk = new TrialDisk();
+        disk.noteSaves();
         EmbeddedCluster alone = EmbeddedCluster.unformed(
-                new ClusterPlan(1, 0, 0, directives, _ -> Surroundings.MACHINE.with(notingRenames(disk))));
+                new ClusterPlan(1, 0, 0, directives, _ -> Surroundings.MACHINE.with(disk)));
         super(alone.node(0), host, disk);
         folder = alone.directory().resolve(Integer.toString(port()));
         id = node().id();
         Simulation.outside().enter();
-    }
-
-    /** A rename completes the save of a file such as nodes.conf, and most of these saves log nothing. */
-    private static Disk notingRenames(Disk disk) {
-        return (Disk) Proxy.newProxyInstance(Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, (_, method, arguments) -> {
-            try {
-                Object result = method.invoke(disk, arguments);
-                if (method.getName().equals("move") && !arguments[1].toString().endsWith(".bak")) {
-                    Simulation.note("saves " + ((Path) arguments[1]).getFileName());
-                }
-                return result;
-            } catch (InvocationTargetException failure) {
-                throw failure.getCause();
-            }
-        });
     }
 
     int port() {

@@ -3,35 +3,18 @@ package io.granary.node.endurance;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
-import io.granary.node.simulation.Simulation.Line;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/**
- * One run of a protocol under writes, which an {@link Outage} interrupts at one of its moments. The recording has no outage, and offers a
- * case for each moment with each outage.
- *
- * <p>A moment is a line that a party of the protocol logs, a file that it saves, or the end of a step. Its name has the node and the first
- * words, such as {@code P2.Claiming-slots}. So it keeps its name when the code changes a little.
- */
+/** One run of a protocol under writes, which an {@link Outage} interrupts at one of its {@link ProtocolMoments}. */
 final class Sweep {
 
     static final int NODE_TIMEOUT_MS = 1000;
 
-    /** A node that does several things within this time has only one moment, the first. */
-    private static final long SAME_MOMENT_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
-    private static final Pattern PREFIX = Pattern.compile("^\\d+:. .*?\\.\\d{3} . ");
-    private static final Pattern WORD = Pattern.compile("\\b([A-Za-z]+|[A-Z]\\d)\\b");
-    private static final int WORDS_OF_NAME = 4;
-    private static final String END = "the protocol has ended";
     private static final int SECOND_FAILURE_MS = NODE_TIMEOUT_MS / 2;
     private static final int DOWN_MS = 200;
     /** So a replica often has writes on its disk that its primary loses with its power. After a kill, the primary has more. */
@@ -44,10 +27,7 @@ final class Sweep {
     /** Takes the steps. The outage ends it, so that no command arrives later, when it is no longer right. */
     private final Host operator = Simulation.newHost("operator");
     private final List<Step> steps = new ArrayList<>();
-    private final Map<String, Integer> occurrences = new HashMap<>();
-    private final Map<String, Long> lastMomentNanos = new HashMap<>();
     private Runnable cause = () -> { };
-    private int nextLine;
 
     private record Step(String name, BooleanSupplier attempt, boolean repeated) {}
 
@@ -81,25 +61,11 @@ final class Sweep {
         List.of(cluster.p1, cluster.p2, cluster.p3).forEach(node -> node.disk().syncMs(SYNC_MS_OF_PRIMARIES));
         writers.burst(2);
         cause.run();
-        nextLine = Simulation.lines().size();
+        ProtocolMoments moments = new ProtocolMoments(
+                Stream.concat(Stream.of(operator), parties.stream().map(DurableNode::host)).collect(Collectors.toMap(host -> host, Host::name)));
         operator.run(() -> Thread.startVirtualThread(this::takeSteps));
-        String chosen = Simulation.chosenCase().orElse(null);
-        List<String> cases = new ArrayList<>();
-        for (String moment = awaitMoment(); moment != null; moment = awaitMoment()) {
-            for (Outage outage : outages) {
-                cases.add(moment + "/" + outage);
-                if (cases.getLast().equals(chosen)) {
-                    suffer(outage);
-                    writers.checkWholeCluster();
-                    return;
-                }
-            }
-        }
-        if (chosen != null) {
-            throw new AssertionError("The play has not reached its case, so it differs from the recording");
-        }
+        moments.awaitCase(outages).ifPresent(this::suffer);
         writers.checkWholeCluster();
-        Simulation.offerCases(cases);
     }
 
     private void takeSteps() {
@@ -108,27 +74,7 @@ final class Sweep {
             Simulation.note(step.name);
         }
         cluster.await("the cluster is whole", cluster::isWhole);
-        Simulation.note(END);
-    }
-
-    /** Returns the name of the next moment as soon as it happens; null after the last one. */
-    private String awaitMoment() {
-        while (Simulation.awaitLine(nextLine, Integer.MAX_VALUE)) {
-            Line line = Simulation.lines().get(nextLine++);
-            String host = line.host().name();
-            if (line.text().equals(END)) {
-                break;
-            }
-            boolean counts = line.host() == operator || parties.stream().anyMatch(party -> party.host() == line.host());
-            if (counts && line.nanos() - lastMomentNanos.getOrDefault(host, 0L) > SAME_MOMENT_NANOS) {
-                lastMomentNanos.put(host, line.nanos());
-                String name = host + "." + WORD.matcher(PREFIX.matcher(line.text()).replaceFirst("")).results().limit(WORDS_OF_NAME)
-                        .map(MatchResult::group).collect(Collectors.joining("-"));
-                int occurrence = occurrences.merge(name, 1, Integer::sum);
-                return occurrence == 1 ? name : name + "." + occurrence;
-            }
-        }
-        return null;
+        ProtocolMoments.noteEnd();
     }
 
     private void suffer(Outage outage) {

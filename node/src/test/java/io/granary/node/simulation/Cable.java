@@ -16,8 +16,10 @@ public final class Cable {
         delayNanos = TimeUnit.MILLISECONDS.toNanos(ms);
     }
 
+    /** Later packets do not wait for those that were sent at the former rate, except within their connection. */
     public void bytesPerSecond(long limit) {
         bytesPerSecond = limit;
+        busyUntilNanos = 0;
     }
 
     /** A cut cable holds all packets back. */

@@ -4,6 +4,7 @@ import io.granary.node.kit.GenerousWaits;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.PrintStream;
@@ -61,6 +62,8 @@ public final class Player {
 
     @SuppressWarnings("deprecation") // there is no other way to give all sockets an implementation
     public static void main(String[] arguments) throws IOException, ReflectiveOperationException {
+        // a play that fails may leave other streams in their place
+        InputStream plays = System.in;
         PrintStream outcomes = System.out;
         System.setOut(new PrintStream(new Notes(), true, StandardCharsets.UTF_8));
         System.setErr(System.out);
@@ -71,7 +74,7 @@ public final class Player {
         while (true) {
             Play play;
             try {
-                play = (Play) new ObjectInputStream(System.in).readObject();
+                play = (Play) new ObjectInputStream(plays).readObject();
             } catch (EOFException _) {
                 // a play may have left a shutdown hook, whose simulated thread would never run
                 Runtime.getRuntime().halt(0);

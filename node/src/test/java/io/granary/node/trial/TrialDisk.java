@@ -41,6 +41,7 @@ public final class TrialDisk implements Disk {
     private final ReadWriteLock power = new ReentrantReadWriteLock();
     private boolean off;
     private volatile boolean full;
+    private volatile boolean notesSaves;
     private volatile int syncMs;
     private volatile boolean failsNextSync;
     private final AtomicInteger failedSyncs = new AtomicInteger();
@@ -146,6 +147,11 @@ public final class TrialDisk implements Disk {
                 .max(Comparator.comparingInt((Path file) -> file.toString().length()).thenComparing(Path::compareTo)).orElse(null);
         long bytes = newest == null || !Files.exists(newest) ? 0 : Files.size(newest) - durable.get(newest);
         return bytes <= 0 ? "" : new String(files.read(newest, durable.get(newest), Math.toIntExact(bytes)), StandardCharsets.ISO_8859_1);
+    }
+
+    /** A rename completes the save of a file such as nodes.conf. Most saves log nothing, so the log of the play gets a line for each. */
+    public void noteSaves() {
+        notesSaves = true;
     }
 
     /** All files in a folder are lost, except those with the given names. Call this after {@link #cut}. */
@@ -347,6 +353,9 @@ public final class TrialDisk implements Disk {
             }
             return null;
         });
+        if (notesSaves && !to.toString().endsWith(".bak")) {
+            Simulation.note("saves " + to.getFileName());
+        }
     }
 
     @Override

@@ -137,7 +137,7 @@ public final class Site {
         return servers().stream().filter(server -> server.address().equals(address)).findFirst();
     }
 
-    Host office() {
+    public Host office() {
         return office;
     }
 
@@ -145,7 +145,7 @@ public final class Site {
         return Stream.concat(Stream.of(office), servers().stream().map(SimulatedServer::host)).toList();
     }
 
-    String id(SimulatedServer server) {
+    public String id(SimulatedServer server) {
         return ask(server, "CLUSTER", "MYID");
     }
 

@@ -1,0 +1,200 @@
+package io.granary.tools.sites.plays;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulation;
+import io.granary.slots.SlotSet;
+import io.granary.tools.granary.Run;
+import io.granary.tools.sites.Site;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** What the operator of a pair does, with the CLI. A procedure may fail under faults. The play then asks the nodes what has happened. */
+final class Procedures {
+
+    /** What happens while a command runs. It gets the result to come. */
+    interface Meanwhile extends Consumer<Future<Run>> {
+
+        Meanwhile NOTHING = _ -> { };
+    }
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String TIMEOUT_SECONDS = "6";
+    private static final int POLL_MS = 250;
+    private static final int POLLS_MAX = 360;
+
+    private final Roles roles;
+    private final Ledger ledger;
+    private final Damage damage;
+    private final Path folder;
+    /** By the epoch of the take-over. */
+    private final Map<Long, SavedSurplus> surpluses = new TreeMap<>();
+    /** The slots that the latest {@code take-over --lost} may have named as incomplete. */
+    private SlotSet incomplete = SlotSet.EMPTY;
+
+    Procedures(Roles roles, Ledger ledger, Damage damage, Path folder) {
+        this.roles = roles;
+        this.ledger = ledger;
+        this.damage = damage;
+        this.folder = folder;
+    }
+
+    Map<Long, SavedSurplus> surpluses() {
+        return surpluses;
+    }
+
+    /** Returns whether the command has succeeded. */
+    boolean switchSites(Meanwhile meanwhile) {
+        roles.beginChange();
+        boolean switched = run(roles.standby(), meanwhile, "take-over").code() == 0;
+        roles.endChange(switched);
+        if (switched) {
+            roles.heardOf(roles.epoch() + 1);
+        }
+        Simulation.count("a planned switch", switched);
+        return switched;
+    }
+
+    /** {@code take-over --lost}, with {@code --incomplete} if it has to be. Returns whether the command has succeeded. */
+    boolean takeOverLost(Meanwhile meanwhile) {
+        Site site = roles.standby();
+        incomplete = site.running().stream().map(server -> json(Damage.tell(site, server, "CLUSTER", "FOLLOW", "LOST", "CHECK")))
+                .filter(JsonNode::isObject).findFirst().map(Procedures::incompleteSlots).orElse(SlotSet.EMPTY);
+        if (!incomplete.isEmpty() && roles.hasIntactCopy(site) && !ledger.hasOwnLoss()) {
+            fail("An undisturbed standby has the incomplete slots %s", incomplete);
+        }
+        roles.beginChange();
+        Run run = incomplete.isEmpty() ? run(site, meanwhile, "take-over", "--lost")
+                : run(site, meanwhile, "take-over", "--lost", "--incomplete");
+        boolean succeeded = run.code() == 0;
+        if (!incomplete.isEmpty()) {
+            incomplete = succeeded ? incompleteSlots(json(run.out())) : SlotSet.ALL;
+        }
+        if (succeeded) {
+            JsonNode result = json(run.out());
+            ledger.lost(result.required("epoch").asLong(), result.required("completeUpTo").asLong(), incomplete);
+            roles.heardOf(result.required("epoch").asLong());
+        } else {
+            // a node that is down may have begun the epoch
+            damage.repair(site);
+            site.awaitWhole();
+            observe();
+        }
+        roles.endChange(succeeded);
+        Simulation.count("a take-over with a loss", succeeded);
+        Simulation.count("a take-over with incomplete slots", succeeded && !incomplete.isEmpty());
+        return succeeded;
+    }
+
+    private static SlotSet incompleteSlots(JsonNode facts) {
+        return SavedSurplus.slots(facts.required("incompleteSlots"));
+    }
+
+    /** Whether the site that is not active has been given up, and no {@code rejoin} has succeeded since. */
+    boolean needsRejoin() {
+        return ledger.beganWithLoss(roles.epoch()) && !surpluses.containsKey(roles.epoch());
+    }
+
+    /** Returns whether the command has succeeded. A repetition has the same folder. */
+    boolean rejoin(Meanwhile meanwhile) {
+        Site site = roles.standby();
+        Path surplus = folder.resolve("surplus-" + roles.epoch());
+        Run run = run(site, meanwhile, "rejoin", "--surplus", surplus.toString());
+        if (run.code() == 0) {
+            surpluses.put(roles.epoch(), new SavedSurplus(surplus, json(run.out()).required("gaps"), damage.keepsAllWrites(site)));
+        }
+        return run.code() == 0;
+    }
+
+    /** Learns the epoch. It has begun when the site that it makes active has it. */
+    void observe() {
+        for (Site site : List.of(roles.active(), roles.standby())) {
+            for (JsonNode pair : pairs(site)) {
+                long epoch = pair.path("epoch").asLong();
+                if (pair.path("loss").isObject()) {
+                    ledger.lost(epoch, pair.path("loss").required("completeUpTo").asLong(), incomplete);
+                }
+                if (roles.activeIn(epoch) == site) {
+                    roles.heardOf(epoch);
+                }
+            }
+        }
+    }
+
+    /** Repairs all damage, and does what the pair needs until the standby has all earlier writes. A planned switch needs nothing. */
+    void settle() {
+        damage.repair();
+        long begunMs = System.currentTimeMillis();
+        roles.active().awaitWhole();
+        roles.standby().awaitWhole();
+        JsonNode status = MissingNode.getInstance();
+        for (int poll = 0; poll < POLLS_MAX; poll++) {
+            observe();
+            Site standby = roles.standby();
+            status = json(Damage.tell(standby, standby.servers().getFirst(), "CLUSTER", "FOLLOW", "STATUS"));
+            if (needsRejoin()) {
+                poll += rejoin(Meanwhile.NOTHING) ? 0 : POLLS_MAX / 4;
+            } else if (status.findValues("held").stream().anyMatch(JsonNode::asBoolean)) {
+                copyAgain(status);
+            } else if (status.path("pair").path("completeUpTo").asLong() > begunMs && follows(status) && isAll(standby, "standby")
+                    && isAll(roles.active(), "active")) {
+                roles.settled();
+                return;
+            }
+            Pause.ms(POLL_MS);
+        }
+        fail("The pair does not recover. The standby says %s%nThe active site says %s", status, pairs(roles.active()));
+    }
+
+    private static boolean follows(JsonNode status) {
+        return status.findValuesAsText("phase").stream().allMatch("following"::equals)
+                && status.findValues("incomplete").stream().noneMatch(JsonNode::asBoolean);
+    }
+
+    private boolean isAll(Site site, String state) {
+        return pairs(site).stream().filter(pair -> pair.path("state").asText().equals(state) && pair.path("epoch").asLong() == roles.epoch())
+                .count() == site.servers().size();
+    }
+
+    private void copyAgain(JsonNode status) {
+        Simulation.count("a standby that keeps its copy, because the active site has lost writes", true);
+        assertThat(ledger.hasOwnLoss()).as("the active site has lost nothing, but the standby waits for the operator: %s", status).isTrue();
+        roles.disturb(roles.standby());
+        run(roles.standby(), Meanwhile.NOTHING, "following", "--copy-again");
+    }
+
+    private static List<JsonNode> pairs(Site site) {
+        return site.running().stream().map(server -> json(Damage.tell(site, server, "CLUSTER", "FOLLOW", "STATUS", "HERE")).path("pair"))
+                .filter(JsonNode::isObject).toList();
+    }
+
+    private static Run run(Site site, Meanwhile meanwhile, String... verb) {
+        String[] words = Stream.concat(Stream.of(verb), Stream.of(site.address(), "--yes", "--json", "--timeout", TIMEOUT_SECONDS))
+                .toArray(String[]::new);
+        CompletableFuture<Run> run = CompletableFuture.supplyAsync(() -> site.granary(words));
+        meanwhile.accept(run);
+        return run.join();
+    }
+
+    /** Nothing for an error. */
+    private static JsonNode json(String text) {
+        try {
+            return text.startsWith("{") ? JSON.readTree(text) : MissingNode.getInstance();
+        } catch (JsonProcessingException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+}
