@@ -104,10 +104,7 @@ public final class MarkerUpkeep implements AutoCloseable {
         return plan.get() == sweptPlan;
     }
 
-    /**
-     * Counts the keys that belong to the present plan, and deletes those of earlier ones. Returns whether there is anything left to do
-     * after the end of a plan.
-     */
+    /** Deletes the keys of plans that have ended. Returns whether there is anything left to do, as there is until the present plan ends. */
     private boolean sweep(FollowPlan present, BackgroundCommands deletions) throws InterruptedException {
         sweptPlan = present;
         boolean ended = present.hasEnded();
@@ -121,10 +118,10 @@ public final class MarkerUpkeep implements AutoCloseable {
             if (own && present.phase() == Phase.DISCARDING) {
                 discard(first, deletions);
             }
-            count += markers(first, own ? null : deletions);
+            count += own ? 0 : markers(first, deletions);
             int home = keyspace.numbers().homeSlot(first);
             boolean ownHome = !ended && home == home(present);
-            count += server == CLUSTER ? 0 : links(keyspace.storeIfPresent(0, home), ownHome ? null : deletions);
+            count += server == CLUSTER || ownHome ? 0 : links(keyspace.storeIfPresent(0, home), deletions);
         }
         return !ended || count > 0;
     }
@@ -133,12 +130,8 @@ public final class MarkerUpkeep implements AutoCloseable {
         return keyspace.numbers().homeSlot(FollowedCommand.firstDatabase(present.standaloneServer()));
     }
 
-    /**
-     * Counts the markers in a target that begins with a database.
-     *
-     * @param deletions deletes them; null for those of the present plan
-     */
-    private long markers(int first, @Nullable BackgroundCommands deletions) throws InterruptedException {
+    /** Deletes the markers in a target that begins with a database. Returns how many are left. */
+    private long markers(int first, BackgroundCommands deletions) throws InterruptedException {
         boolean distributed = keyspace.numbers().areDistributed(first);
         int from = keyspace.numbers().homeSlot(first);
         long count = 0;
@@ -155,7 +148,7 @@ public final class MarkerUpkeep implements AutoCloseable {
     }
 
     /** Whether a store has a key, and keeps it. */
-    private boolean has(SlotStore store, byte[] key, @Nullable BackgroundCommands deletions) {
+    private boolean has(SlotStore store, byte[] key, BackgroundCommands deletions) {
         StripeLock lock = keyspace.lock(store.slot());
         lock.lock();
         try {
@@ -165,7 +158,7 @@ public final class MarkerUpkeep implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-        return deletions == null || !deletions.inSlot(store.slot(), () -> {
+        return !deletions.inSlot(store.slot(), () -> {
             long record = store.find(key);
             if (record != SlotStore.NONE && isPresent()) {
                 deletions.delete(store, List.of(record));
@@ -173,8 +166,8 @@ public final class MarkerUpkeep implements AutoCloseable {
         });
     }
 
-    /** Counts the keys of runners in their home slot, or deletes them. */
-    private long links(@Nullable SlotStore store, @Nullable BackgroundCommands deletions) {
+    /** Deletes the keys of runners in their home slot. Returns how many are left. */
+    private long links(@Nullable SlotStore store, BackgroundCommands deletions) {
         if (store == null || store.size() == 0) {
             return 0;
         }
@@ -192,7 +185,7 @@ public final class MarkerUpkeep implements AutoCloseable {
                 lock.unlock();
             }
         } while (cursor != 0);
-        return count[0] > 0 && deletions != null && delete(store, ofRunner, deletions) ? 0 : count[0];
+        return count[0] > 0 && delete(store, ofRunner, deletions) ? 0 : count[0];
     }
 
     /** Chooses records of one store. */
