@@ -1,8 +1,10 @@
 package io.granary.node.features.following;
 
+import io.granary.slots.Slot;
 import io.granary.slots.SlotTags;
 import io.granary.slots.keyspace.ReservedKeys;
 import java.nio.charset.StandardCharsets;
+import java.util.stream.IntStream;
 
 /** The names of the keys in which the nodes keep how far they have followed a server. */
 public final class ReservedNames {
@@ -12,11 +14,13 @@ public final class ReservedNames {
     /** Made when the cluster follows a server for the first time. */
     private static final class Tags {
         private static final SlotTags ALL = new SlotTags();
+        /** Each step needs its name twice. */
+        private static final byte[][] MARKERS = IntStream.range(0, Slot.COUNT).mapToObj(slot -> name("", slot)).toArray(byte[][]::new);
     }
 
-    /** The {@link Marker} of a slot. */
+    /** The {@link Marker} of a slot. The caller must not change the array. */
     public static byte[] marker(int slot) {
-        return name("", slot);
+        return Tags.MARKERS[slot];
     }
 
     /** The state of the link whose runner is the owner of a slot. */

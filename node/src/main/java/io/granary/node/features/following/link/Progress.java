@@ -41,6 +41,8 @@ final class Progress {
     /** Whether the copy numbers have changed since the last checkpoint, which shares them otherwise. */
     private boolean changed;
     private long[] latestCopyNumbers;
+    /** The slots with a copy number; null after a change. */
+    private @Nullable SlotSet slots;
     private @Nullable Checkpoint awaited;
     private Owners.@Nullable Mark mark;
     private @Nullable Place marked;
@@ -68,12 +70,16 @@ final class Progress {
 
     /** The slots that the link has now. */
     SlotSet slots() {
-        return SlotSet.ALL.filter(this::has);
+        if (slots == null) {
+            slots = SlotSet.ALL.filter(this::has);
+        }
+        return slots;
     }
 
     /** The slot was emptied for a copy of its own. */
     void take(int slot, long copyNumber) {
         copyNumbers[slot] = copyNumber;
+        slots = null;
         previous[slot] = 0;
         changed = true;
         marked = null;
@@ -82,6 +88,7 @@ final class Progress {
     /** The link no longer brings the changes of a slot. */
     void drop(int slot) {
         copyNumbers[slot] = 0;
+        slots = null;
         previous[slot] = 0;
         changed = true;
         marked = null;
@@ -133,6 +140,7 @@ final class Progress {
         Checkpoint latest = checkpoints.getLast();
         previous = latest.previous().clone();
         copyNumbers = latest.copyNumbers().clone();
+        slots = null;
         latestCopyNumbers = latest.copyNumbers();
         changed = false;
         awaited = null;
