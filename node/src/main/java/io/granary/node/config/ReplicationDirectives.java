@@ -47,7 +47,7 @@ final class ReplicationDirectives {
                     new ClampedNumber(WholeNumber.bytes(1, Long.MAX_VALUE), 16 << 10, Long.MAX_VALUE), "1048576",
                     "The minimum size of the replication backlog for replicas that reconnect.").effective(),
             number("repl-backlog-ttl", 0, Long.MAX_VALUE, 3600,
-                    "Seconds without replicas after which the primary frees the backlog; 0 for never.").effective(),
+                    "Seconds without replicas after which the primary frees the backlog; 0 for never. A site of a pair keeps it.").effective(),
             number("replica-priority", 0, Integer.MAX_VALUE, 100,
                     "The priority of a replica for Sentinel. The lowest number is promoted first, and 0 never.")
                     .alias("slave-priority").effective().ofNode(),

@@ -1,6 +1,8 @@
 package io.granary.tools.granary;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.following.FollowState;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -15,10 +17,15 @@ record LongestBreak(long seconds) {
                 .map(node -> new LongestBreak(node.info().number(FIELD))).findFirst();
     }
 
+    static Optional<LongestBreak> of(FollowState standby) {
+        return standby.document().findValues("breakSeconds").stream().map(JsonNode::asLong).min(Long::compare).filter(least -> least >= 0)
+                .map(LongestBreak::new);
+    }
+
     String text() {
         Duration time = Duration.ofSeconds(seconds);
         String length = time.toHours() > 1 ? time.toHours() + " hours"
                 : time.toMinutes() > 1 ? time.toMinutes() + " minutes" : Table.counted(seconds, "second", "seconds");
-        return "A break of the line may last " + length + " without a new copy. For more, raise repl-backlog-size at the active site";
+        return "A break of the line may last " + length + " without a new copy; repl-backlog-size of the active site sets this";
     }
 }

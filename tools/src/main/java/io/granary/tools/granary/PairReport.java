@@ -48,6 +48,7 @@ final class PairReport {
     private void tellStandby(FollowState state, PairState pair) {
         screen.say(screen.good("This site is the standby of " + pair.other()) + ": "
                 + (pair.completeUpToMs() == 0 ? "not complete yet" : "complete up to " + PairState.time(pair.completeUpToMs())));
+        LongestBreak.of(state).map(LongestBreak::text).ifPresent(screen::say);
         if (!state.incompleteSources().isEmpty()) {
             screen.say("Until the copy is complete, reads can miss keys of " + String.join(", ", state.incompleteSources()));
         }

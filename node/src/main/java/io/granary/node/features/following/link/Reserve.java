@@ -1,14 +1,15 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.link.UpstreamServers.Primary;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * For how long a primary of the upstream keeps the changes that this node does not have: during a break of the line, and during a
- * snapshot. Both follow from its INFO, and from how fast its log has grown in the last ten minutes.
+ * snapshot. Both follow from its INFO, and from how fast its log has grown in the last ten minutes, or in the last ten seconds if
+ * that was faster.
  */
 final class Reserve {
 
@@ -16,6 +17,7 @@ final class Reserve {
 
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int SAMPLES_MAX = 600;
+    private static final int RECENT_SAMPLES = 10;
     /** No longer break is promised. */
     private static final long BREAK_SECONDS_MAX = TimeUnit.DAYS.toSeconds(1);
     /** TCP needs some time to reach the speed of the line. */
@@ -25,7 +27,7 @@ final class Reserve {
     private record Sample(long nanos, long offset) {}
 
     /** The ends of the log, at most one for each second. */
-    private final Deque<Sample> samples = new ArrayDeque<>();
+    private final List<Sample> samples = new ArrayList<>();
     private @Nullable Primary primary;
 
     /** Notes an answer of the primary. */
@@ -45,7 +47,10 @@ final class Reserve {
     }
 
     private double bytesPerSecond() {
-        Sample first = samples.getFirst();
+        return Math.max(bytesPerSecondSince(samples.getFirst()), bytesPerSecondSince(samples.get(Math.max(0, samples.size() - 1 - RECENT_SAMPLES))));
+    }
+
+    private double bytesPerSecondSince(Sample first) {
         Sample last = samples.getLast();
         return (double) (last.offset() - first.offset()) * SECOND_NANOS / (last.nanos() - first.nanos());
     }

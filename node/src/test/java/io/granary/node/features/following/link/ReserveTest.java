@@ -47,6 +47,13 @@ final class ReserveTest {
     }
 
     @Test
+    void aQuietPastDoesNotHideThePresentWrites() {
+        write(600, 0);
+        write(10, MB);
+        assertThat(reserve.breakSeconds()).isEqualTo(600);
+    }
+
+    @Test
     void aLogThatBeginsAgainHasItsOwnRate() {
         write(10, 10 * MB);
         offset = 0;
