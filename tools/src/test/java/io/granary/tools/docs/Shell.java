@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -44,6 +45,7 @@ final class Shell implements AutoCloseable {
     private final Path remote;
     private final int firstPort;
     private final Map<String, String> exported = new HashMap<>();
+    private List<String> entrance = List.of();
 
     /**
      * @param programs the folder of {@code granary} and {@code granary-server}
@@ -78,6 +80,11 @@ final class Shell implements AutoCloseable {
         Files.writeString(file, withAddresses(content) + (path.equals("granary.conf") ? AT_ONCE : ""));
     }
 
+    /** Runs the next commands after these words, such as {@code ip netns exec NAME}. */
+    void enter(List<String> words) {
+        entrance = words;
+    }
+
     Result run(String command) throws IOException, InterruptedException {
         if (command.startsWith(EXPORT)) {
             String[] assignment = command.substring(EXPORT.length()).split("=", 2);
@@ -86,7 +93,8 @@ final class Shell implements AutoCloseable {
         }
         Path out = Files.createTempFile("story", ".out");
         try {
-            ProcessBuilder builder = new ProcessBuilder("bash", "-c", withAddresses(command)).directory(folder.toFile())
+            List<String> words = Stream.concat(entrance.stream(), Stream.of("bash", "-c", withAddresses(command))).toList();
+            ProcessBuilder builder = new ProcessBuilder(words).directory(folder.toFile())
                     .redirectInput(new File("/dev/null")).redirectErrorStream(true).redirectOutput(out.toFile());
             Map<String, String> environment = builder.environment();
             environment.put("PATH", remote + File.pathSeparator + programs + File.pathSeparator + environment.get("PATH"));

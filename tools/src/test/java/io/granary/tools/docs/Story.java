@@ -16,16 +16,18 @@ import java.util.regex.Pattern;
  * <p>A comment {@code story: name} in a page begins one, or continues one of an earlier page. In its {@code console} blocks
  * lines that begin with a dollar are commands, and a command goes on behind a backslash at the end of a line; the lines below
  * it are what is printed, where three dots stand for anything, and alone on a line for any lines. A block under a comment
- * {@code file: name} is the content of that file.
+ * {@code file: name} is the content of that file. A comment {@code event: name} says what happens to the reader, such as a failure.
  */
 record Story(String name, List<Step> steps) {
 
-    private static final Pattern MARK = Pattern.compile("<!-- (story|file): (\\S+) -->");
+    private static final Pattern MARK = Pattern.compile("<!-- (story|file|event): (\\S+) -->");
 
-    /** One thing that the reader does. */
+    /** One thing that the reader does, or that happens. */
     sealed interface Step {}
 
     record WriteFile(String path, String content) implements Step {}
+
+    record Event(String name) implements Step {}
 
     /** @param place the page and the line, from 1 */
     record Run(String place, String command, List<String> printed) implements Step {}
@@ -49,6 +51,8 @@ record Story(String name, List<Step> steps) {
             if (mark.matches()) {
                 if (mark.group(1).equals("story")) {
                     story = stories.computeIfAbsent(mark.group(2), name -> new Story(name, new ArrayList<>()));
+                } else if (mark.group(1).equals("event")) {
+                    story.steps.add(new Event(mark.group(2)));
                 } else {
                     file = mark.group(2);
                 }

@@ -1,0 +1,63 @@
+package io.granary.tools.docs;
+
+import static org.junit.jupiter.api.Assertions.fail;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Runs a command of the manual, and compares what it prints with the page. */
+final class PrintedOutput {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration PAUSE = Duration.ofMillis(200);
+
+    /**
+     * A question may be asked again until the answer is the one that the page shows; anything else is done once. All nodes know a new user a
+     * moment later.
+     */
+    private static final Pattern QUESTION = Pattern.compile(
+            "curl .*|granary (check|info|status)\\b.*|granary following (?!.*--(stop|open|copy-again)).*"
+                    + "|redis-cli .*(--user |\\b(PING|GET|INFO|DBSIZE|ROLE|WAIT|DRYRUN|cluster check)\\b).*");
+
+    /** What redis-cli says if a server that runs in the background does not listen yet. It has sent nothing then. */
+    private static final String NOT_STARTED = "Could not connect to Redis";
+
+    private PrintedOutput() {}
+
+    static void require(Shell shell, Story.Run step) throws IOException, InterruptedException {
+        String expected = shell.withAddresses(String.join("\n", step.printed()));
+        Pattern pattern = pattern(expected);
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        Shell.Result result = shell.run(step.command());
+        while (!isAsWritten(result, pattern) && (QUESTION.matcher(step.command()).lookingAt() || result.printed().startsWith(NOT_STARTED))
+                && System.nanoTime() - deadline < 0) {
+            LockSupport.parkNanos(PAUSE.toNanos());
+            result = shell.run(step.command());
+        }
+        if (!isAsWritten(result, pattern)) {
+            fail("docs/operating/" + step.place() + ": $ " + shell.withAddresses(step.command()) + "\nexit status "
+                    + result.status() + ", printed:\n" + result.printed() + "\n--- the page says:\n" + expected);
+        }
+    }
+
+    private static boolean isAsWritten(Shell.Result result, Pattern printed) {
+        return result.status() == 0 && (printed.pattern().isEmpty() || printed.matcher(result.printed().strip()).matches());
+    }
+
+    /** Three dots stand for the rest of a line's word, alone on a line for any lines; spaces may be more or fewer. */
+    private static Pattern pattern(String expected) {
+        return Pattern.compile(Stream.of(expected.strip().split("\n"))
+                .map(line -> line.strip().equals("...") ? "(?s:.*)" : line(line.strip()))
+                .collect(Collectors.joining("\n")).replace("(?s:.*)\n", "(?s:.*)").replace("\n(?s:.*)", "(?s:.*)"));
+    }
+
+    private static String line(String line) {
+        return Stream.of(line.split("\\.\\.\\.", -1))
+                .map(part -> Stream.of(part.split(" +", -1)).map(Pattern::quote).collect(Collectors.joining(" +")))
+                .collect(Collectors.joining(".*")).replace("\\Q\\E", "") + " *\r?";
+    }
+}
