@@ -106,6 +106,15 @@ groups:
           summary: 'The replicas of {{ $labels.instance }} copy all data again and again'
           description: *check
 
+      # Only a standby has this metric, which is 0 until its first copy is complete.
+      - alert: StandbyBehind
+        expr: time() - (granary_standby_complete_timestamp_seconds > 0) > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A take-over at {{ $labels.instance }} may lose the writes of the last {{ $value | humanizeDuration }}'
+          description: *check
+
       # Silent until the first backup.
       - alert: BackupTooOld
         expr: time() - max without (instance) (granary_last_backup_timestamp_seconds) > 2 * 86400

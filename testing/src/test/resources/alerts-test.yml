@@ -67,3 +67,15 @@ tests:
           - {labels: '{alertname="ReplicaLags", instance="b"}', value: 1}
           - {labels: '{alertname="RepeatedFullSyncs", instance="c"}', value: 1}
           - {labels: '{alertname="BackupTooOld"}', value: 1}
+
+  - name: a standby that was complete stands still
+    interval: 1m
+    input_series:
+      - {series: 'granary_standby_complete_timestamp_seconds{instance="cut"}', values: 60x10}
+      - {series: 'granary_standby_complete_timestamp_seconds{instance="copying"}', values: 0x10}
+      - {series: 'granary_standby_complete_timestamp_seconds{instance="well"}', values: 0+60x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="StandbyBehind", instance="cut"}', value: 1}

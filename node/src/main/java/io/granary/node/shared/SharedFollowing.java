@@ -3,6 +3,7 @@ package io.granary.node.shared;
 import io.granary.node.shared.SharedState.Change;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -39,7 +40,8 @@ public final class SharedFollowing {
      */
     public void set(Map<String, List<String>> changes) {
         try {
-            sharing.record(SharedKind.FOLLOWING, changes.keySet().stream().sorted().map(name -> new Change(name, changes.get(name))).toList());
+            sharing.record(SharedKind.FOLLOWING,
+                    new TreeMap<>(changes).entrySet().stream().map(entry -> new Change(entry.getKey(), entry.getValue())).toList());
         } finally {
             apply();
         }

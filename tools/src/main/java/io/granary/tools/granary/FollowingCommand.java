@@ -54,6 +54,9 @@ final class FollowingCommand implements Callable<Integer> {
             if (open) {
                 return open(follower, pair);
             }
+            if (stop && !discard && !state.incompleteSources().isEmpty()) {
+                screen.warn("granary: the cluster does not have all keys of " + String.join(", ", state.incompleteSources()));
+            }
             if (stop) {
                 return pair == null ? stop(follower, state) : leave(follower, pair);
             }
@@ -133,9 +136,6 @@ final class FollowingCommand implements Callable<Integer> {
 
     private int stop(Follower follower, FollowState state) throws IOException {
         if (!state.phase().equals("none") && !state.phase().equals("ended")) {
-            if (!discard && !state.incompleteSources().isEmpty()) {
-                options.screen().warn("granary: the cluster does not have all keys of " + String.join(", ", state.incompleteSources()));
-            }
             options.consent().require(options.screen(), "Stop to follow " + state.source()
                     + (discard ? " and delete the copied keys?" : "? To follow it again, the cluster has to be empty."));
             follower.stop(discard);

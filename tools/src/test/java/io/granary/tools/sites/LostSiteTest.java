@@ -4,10 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.granary.node.endurance.SimulatedServer;
+import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.slots.Slot;
 import io.granary.tools.granary.Run;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 
@@ -16,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 class LostSiteTest extends TwoSites {
 
     private static final int KEYS = 20;
+    private static final int SLOW_BYTES_PER_SECOND = 20_000;
 
     private void pair(Shape ofEu, Shape ofUs, String... directives) {
         start(ofEu, ofUs, directives);
@@ -92,6 +98,43 @@ class LostSiteTest extends TwoSites {
             assertThat(reply).startsWith("READONLY This site is closed");
         });
         assertThat(eu.contents()).isEqualTo(sent);
+    }
+
+    /** Takes 20 seconds on a slow line, also with compression. */
+    private void writeLargeValue(String key) {
+        byte[] bytes = new byte[20 * SLOW_BYTES_PER_SECOND];
+        new Random(1).nextBytes(bytes);
+        assertThat(eu.ask("SET", key, HexFormat.of().formatHex(bytes))).isEqualTo("OK");
+    }
+
+    @Simulated
+    void aFirstCopyThatHasNotArrivedIsIncomplete() {
+        start(new Shape(2, 0), new Shape(1, 0));
+        writeLargeValue("a");
+        line.bytesPerSecond(SLOW_BYTES_PER_SECOND);
+        assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "PAIR", "127.0.0.1", eu.runner().port(), "STANDBY", "127.0.0.1", us.runner().port()))
+                .isEqualTo("OK");
+        Pause.ms(10_000);
+        eu.losePower();
+        assertThat(us.granary("take-over", us.address(), "--lost").err()).contains("8192-16383 may lack keys");
+        assertThat(us.granary("take-over", us.address(), "--lost", "--incomplete").err()).contains("was never complete");
+    }
+
+    @Simulated
+    void aSlotThatHasMovedKeepsItsKeysAndHoldsTheTimeBackUntilItsCopyArrives() throws IOException {
+        pair(new Shape(2, 0), new Shape(1, 0));
+        writeLargeValue("a");
+        awaitComplete();
+        Map<String, String> sent = eu.contents();
+        line.bytesPerSecond(SLOW_BYTES_PER_SECOND);
+        eu.moveSlot(Slot.of("a".getBytes(StandardCharsets.US_ASCII)), eu.runner());
+        long movedMs = System.currentTimeMillis();
+        assertThat(eu.ask("SET", "{a}unsent", "1")).isEqualTo("OK");
+        Pause.ms(5000);
+        eu.losePower();
+        Run run = granary("take-over", us.address(), "--lost", "--yes", "--json");
+        assertThat(new ObjectMapper().readTree(run.out()).path("completeUpTo").asLong()).isBetween(movedMs - 3000, movedMs);
+        assertThat(us.contents()).isEqualTo(sent);
     }
 
     @Simulated

@@ -144,7 +144,13 @@ final class Pairing {
         }
         following.pair(pair, addresses(report));
         if (isNew) {
-            awaitAllNodes(pair);
+            try {
+                awaitAllNodes(pair);
+            } catch (CommandException refusal) {
+                // without a standby, this site would stay unconfirmed after its next restart
+                following.leave(pair.id());
+                throw refusal;
+            }
         }
     }
 

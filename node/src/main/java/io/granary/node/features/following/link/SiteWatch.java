@@ -162,8 +162,8 @@ final class SiteWatch implements AutoCloseable {
         List<Server> servers = servers(site);
         present.keepOnly(servers);
         failed.retainAll(servers);
-        // a runner that is cut off from its site may not know that the site has taken over
-        String[] question = !site.isActive() && services.awaitLease()
+        // a runner that is cut off from its site, or has just returned, may not know that the site has taken over
+        String[] question = !site.isActive() && services.awaitLease() && following.shared().isKnownToAll()
                 ? new String[] {"CLUSTER", "FOLLOW", "SITE", site.pair().id(), Long.toString(site.epoch())} : new String[] {"CLUSTER", "FOLLOW", "SITE"};
         long askedMs = services.clock().unixMs();
         List<SiteReport> reports = new CopyOnWriteArrayList<>();
@@ -227,7 +227,8 @@ final class SiteWatch implements AutoCloseable {
                 && newest.loss() != null)) {
             following.enter(site.pair().id(), newest.epoch(), newest.loss());
         }
-        List<String> servers = round.reports().stream().flatMap(report -> report.nodes().stream()).map(Server::toString).distinct().sorted()
+        // a node that was removed from the other site still knows the pair, but owns no slots
+        List<String> servers = round.owners().stream().flatMap(report -> report.nodes().stream()).map(Server::toString).distinct().sorted()
                 .limit(SERVERS_MAX).toList();
         if (!servers.isEmpty() && !servers.equals(site.servers())) {
             following.learn(site.pair().id(), servers);
