@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
 import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
 import io.granary.tools.cluster.InfoText;
@@ -128,18 +129,39 @@ class SwitchTest extends TwoSites {
     private void loseInTheMiddle(boolean losesOldSite) {
         pair(new Shape(1, 0), new Shape(1, 0));
         Map<String, String> keys = eu.contents();
-        try (Connection operator = us.connect(us.runner().port())) {
-            operator.request("CLUSTER", "FOLLOW", "TAKEOVER");
-            for (int ms = 0; ms < 1000 && eu.ask(eu.servers().getFirst(), "SET", "key:0", 0).equals("OK"); ms += 10) {
-                Pause.ms(10);
-            }
-            (losesOldSite ? eu : us).losePower();
-        }
+        awaitClosing();
+        (losesOldSite ? eu : us).losePower();
         Site left = losesOldSite ? us : eu;
         assertThat(left.ask("SET", "key:0", 0)).startsWith("READONLY");
 
         granary("take-over", left.address(), "--lost");
         assertThat(left.contents()).isEqualTo(keys);
         assertThat(left.ask("SET", "key:0", 0)).isEqualTo("OK");
+    }
+
+    @Simulated
+    void theSwitchEndsSoonAfterTheFailoverOfAPrimaryThatHasLostItsPower() {
+        pair(new Shape(3, 1), new Shape(1, 0));
+        Map<String, String> keys = eu.contents();
+        awaitClosing();
+        eu.servers().getFirst().kill(true);
+        long killedNanos = Simulation.nowNanos();
+
+        soon(() -> assertThat(us.ask("SET", "key:0", 0)).isEqualTo("OK"));
+        assertThat(Duration.ofNanos(Simulation.nowNanos() - killedNanos)).isLessThan(Duration.ofSeconds(20));
+        assertThat(us.contents()).isEqualTo(keys);
+        us.ask("SET", "new", 1);
+        soon(() -> assertThat(eu.contents()).isEqualTo(us.contents()));
+    }
+
+    /** Begins a switch to us, and returns as soon as the first node of eu is closed. The operator does not wait for the result. */
+    private void awaitClosing() {
+        try (Connection operator = us.connect(us.runner().port()); Connection watcher = eu.connect(eu.servers().getFirst().port())) {
+            operator.request("CLUSTER", "FOLLOW", "TAKEOVER");
+            for (int ms = 0; !watcher.ask("INFO", "following").text().contains("site_state:closed"); ms += 5) {
+                assertThat(ms).isLessThan(2000);
+                Pause.ms(5);
+            }
+        }
     }
 }

@@ -289,6 +289,11 @@ final class Intake implements AutoCloseable {
     void renew(long waitMs, String reason) {
         newCopyReason = reason;
         newCopyWaitMs = waitMs;
+        disconnect();
+    }
+
+    /** Ends the connection. The next one goes to the present primary. */
+    void disconnect() {
         ByteConnection open = connection;
         if (open != null) {
             open.close();

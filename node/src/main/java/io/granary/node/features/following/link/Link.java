@@ -412,8 +412,13 @@ final class Link implements AutoCloseable {
         if (!now.slots().equals(shard.slots())) {
             news.raise();
         }
+        // a primary that has lost its power does not close the connection, and writes may pause until the link has left it
+        boolean leaves = plan.isOfPair() && !now.primary().equals(shard.primary()) && !now.primary().equals(servers.present());
         shard = now;
         servers.told(now);
+        if (leaves) {
+            intake.disconnect();
+        }
     }
 
     /** Ends the link, because this node stops. It continues with its files if it is the next runner again. */
