@@ -113,7 +113,7 @@ public enum ProblemCode {
     /** Its fact {@code state} is that of this site. */
     OTHER_SITE_UNPAIRED("Find out whether the other site has lost its data, and run granary check"),
     STANDBY_MISSING("Run granary rejoin for the other site"),
-    STANDBY_HELD("Allow a new copy with granary following --copy-again, or let this site take over"),
+    STANDBY_HELD("To keep the keys, run granary take-over --lost. To give them up, run granary following --copy-again"),
     STANDBY_BEHIND("Correct what the cause names; then it continues by itself"),
     STANDBY_COPYING("Wait for the copy");
 

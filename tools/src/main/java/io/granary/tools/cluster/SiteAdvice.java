@@ -5,8 +5,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What an operator should do about a problem of a pair of sites. A command that lets a site accept writes comes last, after its condition: only
- * the operator can know whether the other site is gone or only cut off.
+ * What an operator should do about a problem of a pair of sites. A command that lets a site accept writes comes after its condition: only the
+ * operator can know whether the other site is gone or only cut off. A command that gives keys up comes last.
  */
 final class SiteAdvice {
 
@@ -35,8 +35,8 @@ final class SiteAdvice {
             case OTHER_SITE_UNPAIRED -> withStranger();
             case STANDBY_MISSING -> "To save the writes that only that site has, and to make it the standby, run " + there("rejoin", surplus());
             case STANDBY_BEHIND -> "It continues by itself when the cause has ended. To check that site, run " + there("status", "");
-            case STANDBY_HELD -> "To give these keys up, run " + survey.command("following", "--copy-again") + "; to keep them, stop the site of "
-                    + other + ", and run " + survey.command("take-over", "--lost");
+            case STANDBY_HELD -> "To keep these keys, run " + survey.command("take-over", "--lost") + "; to give them up, run "
+                    + survey.command("following", "--copy-again");
             case STANDBY_COPYING -> "Wait for the copy; " + survey.command("following", "") + " shows how far it is";
             case null, default -> problem.advice();
         };
@@ -59,9 +59,10 @@ final class SiteAdvice {
     private String withStranger() {
         String end = survey.command("following", "--stop");
         return switch (state()) {
-            case "active" -> "If it is empty, run " + pairing(here(), other) + "; to go on without a standby, run " + end;
+            case "active" -> "If it is empty or still the standby, run " + pairing(here(), other) + "; to go on without a standby, run " + end;
             case "unconfirmed" -> "If it has not taken over, run " + survey.command("following", "--open");
-            default -> "If it has lost its data, run " + survey.command("take-over", "--lost") + "; to end the pair here too, run " + end;
+            default -> "If it has lost its data, run " + survey.command("take-over", "--lost") + "; if it has lost only the login, run "
+                    + pairing(other, here()) + "; if it has ended the pair, run " + end;
         };
     }
 

@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Saves the replication logs of the primaries after their cuts, by partial syncs. Each slot gets a log, a gap, or both. */
 final class Backlogs {
@@ -58,15 +59,15 @@ final class Backlogs {
         // The survey has shown that the node is closed. Only an offset that is read after that includes the last write.
         InfoText info;
         try (Connection connection = Connection.open(primary.address(), access)) {
-            info = InfoText.parse(connection.text("INFO", "replication"));
+            info = InfoText.parse(connection.text("INFO", "replication", "following"));
         }
         Cut cut = cuts.stream().filter(each -> each.slots().intersects(primary.slots())).max(Comparator
-                .comparing((Cut each) -> knows(info, each))
+                .comparing((Cut each) -> endOf(each, info) >= 0)
                 .thenComparingInt(each -> each.slots().and(primary.slots()).size())).orElse(null);
         SlotSet slots = cut == null ? SlotSet.EMPTY : cut.slots().and(primary.slots());
         if (!slots.equals(primary.slots())) {
-            gaps.accept(Gap.unlisted(primary.slots().minus(slots), "the other site had no complete copy of them from " + primary.address()
-                    + ", or they have moved since"));
+            gaps.accept(Gap.unlisted(primary.slots().minus(slots), "the other site has no position for them in the log of " + primary.address()
+                    + ", as after a slot move, an incomplete copy or an interrupted switch"));
         }
         if (cut == null) {
             return;
@@ -76,7 +77,7 @@ final class Backlogs {
             gaps.accept(Gap.lost(primary.slots(),
                     "the shard of " + primary.address() + " has restarted or failed over, and may have lost its last writes then"));
             // the successor may have begun before the cut; its first change selects a database
-            from = cut.id().equals(info.text("master_replid2")) ? Math.min(from, info.number("second_repl_offset") - 1) : from;
+            from = Math.min(from, endOf(cut, info));
         }
         if (!download(primary, info, new Cut(cut.id(), from, cut.database(), slots))) {
             gaps.accept(Gap.unlisted(slots, primary.address() + " no longer has the log since the take-over: "
@@ -84,9 +85,13 @@ final class Backlogs {
         }
     }
 
-    /** Whether the history of a primary continues that of a cut. */
-    private static boolean knows(InfoText info, Cut cut) {
-        return cut.id().equals(info.text("master_replid")) || cut.id().equals(info.text("master_replid2"));
+    /** Up to which offset the log of a primary is that of a cut; -1 if the primary does not know that log. */
+    private static long endOf(Cut cut, InfoText info) {
+        if (cut.id().equals(info.text("master_replid"))) {
+            return info.number("master_repl_offset");
+        }
+        return Stream.of(info.text("site_former_replids").split(",")).filter(former -> former.startsWith(cut.id() + "="))
+                .mapToLong(former -> Long.parseLong(former.substring(cut.id().length() + 1)) - 1).findFirst().orElse(-1);
     }
 
     /** Returns false if the primary does not have the log. */
@@ -94,7 +99,7 @@ final class Backlogs {
         String id = info.text("master_replid");
         long bytes = info.number("master_repl_offset") - cut.offset();
         // a request that must fail would begin a snapshot
-        if (!knows(info, cut) || bytes < 0
+        if (cut.offset() < 0 || bytes < 0
                 || info.number("repl_backlog_active") != 1 || info.number("repl_backlog_first_byte_offset") > cut.offset() + 1) {
             return false;
         }

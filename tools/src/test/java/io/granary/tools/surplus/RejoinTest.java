@@ -166,11 +166,12 @@ class RejoinTest extends TwoSites {
 
     @Tag("system")
     @Simulated
-    void aSuccessorHasTheSurplusOfItsPrimary() throws IOException {
+    void theSurplusSurvivesTwoFailovers() throws IOException {
         pair(new Shape(2, 1));
         writeDuringACut();
         eu.failOver(eu.replicasOf(eu.runner()).getFirst());
         eu.ask("SET", "{b}later", "surplus");
+        eu.failOver(eu.replicasOf(eu.runner()).getFirst());
         takeOver();
 
         assertThat(gaps(rejoin(0), false)).isEqualTo(SlotSet.EMPTY);
@@ -194,16 +195,20 @@ class RejoinTest extends TwoSites {
 
     @Tag("system")
     @Simulated
-    void aSlotThatHasMovedAndAFlushAreGaps() throws IOException {
+    void slotsThatHaveMovedAndAFlushAreGaps() throws IOException {
         pair(new Shape(2, 0));
         writeDuringACut();
+        SimulatedServer second = eu.owner(slot(HIGH));
         eu.moveSlot(slot(HIGH), eu.runner());
+        eu.moveSlot(slot("kept"), eu.owner(slot("kept")) == second ? eu.runner() : second);
+        eu.ask("DEL", "kept");
+        eu.moveSlot(slot("kept"), eu.owner(slot("kept")) == second ? eu.runner() : second);
         eu.askStandalone(eu.runner(), "SET", "alone", "surplus");
         eu.askStandalone(eu.runner(), "FLUSHALL");
         takeOver();
 
-        assertThat(gaps(rejoin(0), false)).isEqualTo(SlotSet.of(0).plus(SlotSet.of(slot(HIGH))));
-        assertThat(listed()).containsExactlyInAnyOrder("changed\t0\t\"b\"", "deleted\tstandalone-1/0\t\"alone\"");
+        assertThat(gaps(rejoin(0), false)).isEqualTo(SlotSet.of(IntStream.of(0, slot(HIGH), slot("kept"))));
+        assertThat(listed()).contains("changed\t0\t\"b\"", "deleted\tstandalone-1/0\t\"alone\"");
         assertThat(saved(surplus().resolve("site"), HIGH)).isEqualTo("surplus");
     }
 

@@ -82,12 +82,13 @@ final class PairProblems implements ProblemSource {
     /** @param strangers whether nodes answer that do not belong to the pair */
     private Problem silence(Site site, boolean strangers) {
         String other = site.pair().other();
-        if (strangers) {
+        String reason = Objects.requireNonNullElse(watch.problem(), "no answer in time");
+        // a site that has lost its data has also lost the user of the pair
+        if (strangers || reason.contains(": WRONGPASS ")) {
             return problem(site, ProblemCode.OTHER_SITE_UNPAIRED, Effect.AT_RISK,
-                    "finds that the other site, " + other + ", has lost its data or has ended the pair");
+                    "finds that the other site, " + other + ", does not know " + (strangers ? "the pair" : "the login of the pair"));
         }
-        return problem(site, ProblemCode.OTHER_SITE_SILENT, Effect.AT_RISK, "gets no answer from the other site, " + other + " ("
-                + Objects.requireNonNullElse(watch.problem(), "no answer in time") + ")"
+        return problem(site, ProblemCode.OTHER_SITE_SILENT, Effect.AT_RISK, "gets no answer from the other site, " + other + " (" + reason + ")"
                 + (site.isActive() && site.loss() != null ? ", which accepts writes if it runs and has not heard of the take-over" : ""));
     }
 
