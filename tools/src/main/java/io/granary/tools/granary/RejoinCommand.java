@@ -57,7 +57,8 @@ final class RejoinCommand implements Callable<Integer> {
             result = save(closed(site, takeOver), surplus);
             tell(surplus, result);
             requireActiveOther(site, takeOver);
-            options.consent().require(options.screen(), "Replace the data of this site by a copy of " + takeOver.other() + "?");
+            options.consent().require(options.screen(),
+                    "Replace the keys, users, functions, indexes and settings of this site by those of " + takeOver.other() + "?");
         }
         follow(site, takeOver);
         Map<String, Object> facts = new LinkedHashMap<>();
@@ -134,6 +135,7 @@ final class RejoinCommand implements Callable<Integer> {
         screen.say(screen.good("The surplus is in " + folder) + ": " + Table.counted(result.changed(), "changed key", "changed keys") + ", "
                 + Table.counted(result.deleted(), "deleted key", "deleted keys"));
         screen.say(surplus.list() + " lists them, and granary restore reads the folder. " + surplus.site() + " is a backup of the whole site");
+        screen.say("Changes of users, functions, indexes and settings are not listed, and are only in that backup");
         for (Gap gap : result.gaps()) {
             screen.warn("granary: a gap in " + Checkup.slots(gap.slots()) + ": " + gap.reason()
                     + (gap.lost() ? "" : ". Their surplus is only in " + surplus.site()));

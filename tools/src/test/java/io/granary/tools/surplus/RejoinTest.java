@@ -151,6 +151,23 @@ class RejoinTest extends TwoSites {
 
     @Tag("system")
     @Simulated
+    void aUserAndAFunctionAreOnlyInTheBackupOfTheSite() {
+        pair(new Shape(1, 0));
+        line.cut();
+        eu.ask(eu.runner(), "ACL", "SETUSER", "late");
+        eu.ask(eu.runner(), "FUNCTION", "LOAD", "#!lua name=late\nredis.register_function('late', function() return 'saved' end)");
+        takeOver();
+
+        assertThat(granary("rejoin", eu.address(), "--surplus", surplus().toString(), "--yes").out()).contains("users, functions", "not listed");
+        granary("restore", us.address(), surplus().resolve("site").toString(), "--replace");
+        assertThat(us.ask(us.runner(), "ACL", "USERS")).contains("late");
+        assertThat(us.ask(us.runner(), "FCALL", "late", 0)).isEqualTo("saved");
+        us.ask("SET", "afterwards", "value");
+        awaitCopy(eu, us);
+    }
+
+    @Tag("system")
+    @Simulated
     void theAppendOnlyFileKeepsTheSurplusThroughALossOfPower() throws IOException {
         pair(new Shape(2, 0), DURABLE);
         writeDuringACut();
