@@ -473,6 +473,14 @@ public final class GossipDriver {
         }
     }
 
+    private void promote(long epoch) {
+        // a replica that has just returned may be elected before the next tick, and has to know whether it lacks changes of the document
+        if (machine != null) {
+            versions.accept(machine.sharedVersions());
+        }
+        shown.promote(epoch, replication);
+    }
+
     private void carryOut(Output output) {
         switch (output) {
             case Output.Connect(long link, String host, int busPort) -> bus.connect(link, host, busPort);
@@ -482,7 +490,7 @@ public final class GossipDriver {
             case Output.Publish(ClusterView view) -> publish(view);
             case Output.Restarted(NodeId node) -> onRestart.accept(node);
             case Output.DropKeys(int[] slots) -> shown.drop(slots);
-            case Output.Promote(long epoch) -> shown.promote(epoch, replication);
+            case Output.Promote(long epoch) -> promote(epoch);
             case Output.Reelected(long epoch) -> replication.reelected(epoch);
             case Output.EpochConfirmed(long epoch) -> replication.epochConfirmed(epoch);
             case Output.Follow(NodeId primary, String host, int port) -> replication.follow(primary, host, port);

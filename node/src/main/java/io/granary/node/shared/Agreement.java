@@ -84,7 +84,7 @@ public final class Agreement implements AutoCloseable {
         scripting.onChange(libraries);
         keys = new ClusterKeys(sharing, users, configuration);
         nodes = new SharedNodes(sharing, cluster, connector, keys, clock, log, this::wake);
-        following = new SharedFollowing(sharing, () -> nodes.allHave(sharing.document()));
+        following = new SharedFollowing(sharing, nodes);
         indexes = new SharedIndexes(sharing, () -> !nodes.allHave(sharing.document()));
         view = cluster::view;
         travelling = new TravellingState(sharing, names, following, users, scripting.functions(), configuration, view);
@@ -147,8 +147,11 @@ public final class Agreement implements AutoCloseable {
         news.release();
     }
 
-    /** The node has another role now. A new primary may lack the latest libraries. From any thread. */
+    /** The node has another role now. A new primary may lack the latest libraries, or the epoch of its site. No lock of a slot is held. */
     public void roleChanged() {
+        if (!condition.replica()) {
+            following.promoted();
+        }
         libraries.renew();
         wake();
     }

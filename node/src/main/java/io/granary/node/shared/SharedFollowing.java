@@ -4,21 +4,21 @@ import io.granary.node.shared.SharedState.Change;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** What the document says of the server or the site that the cluster follows. The package {@code following} knows what the entries mean. */
 public final class SharedFollowing {
 
     private final Sharing sharing;
-    private final BooleanSupplier known;
+    private final SharedNodes nodes;
     private Consumer<Map<String, List<String>>> listener = _ -> { };
+    private Consumer<Boolean> onBehind = _ -> { };
+    private boolean behind;
     private Map<String, List<String>> applied = Map.of();
 
-    /** @param known whether all nodes that can be reached have the present document */
-    SharedFollowing(Sharing sharing, BooleanSupplier known) {
+    SharedFollowing(Sharing sharing, SharedNodes nodes) {
         this.sharing = sharing;
-        this.known = known;
+        this.nodes = nodes;
     }
 
     /** Sets what is told of the entries, at once and after each change. Not on a thread that holds locks of slots. */
@@ -26,6 +26,19 @@ public final class SharedFollowing {
         listener = told;
         applied = Map.of();
         apply();
+    }
+
+    /** Sets what is told whether this node has become a primary with a document that lacks changes of other nodes. */
+    public synchronized void onBehind(Consumer<Boolean> told) {
+        onBehind = told;
+    }
+
+    /** This node has become a primary, and serves no client as one yet. Not on a thread that holds locks of slots. */
+    synchronized void promoted() {
+        if (!applied.isEmpty()) {
+            nodes.promoted();
+            apply();
+        }
     }
 
     /** The words of each entry, by its name. */
@@ -54,15 +67,21 @@ public final class SharedFollowing {
 
     /** Whether all nodes that can be reached have the present entries. */
     public boolean isKnownToAll() {
-        return known.getAsBoolean();
+        return nodes.allHave(sharing.document());
     }
 
     /** Tells the listener if the entries have changed. */
     synchronized void apply() {
+        // asked first and told last, so that the listener has the missing changes by then
+        boolean lacksChanges = nodes.isBehind();
         Map<String, List<String>> entries = entries();
         if (!entries.equals(applied)) {
             listener.accept(entries);
             applied = entries;
+        }
+        if (behind != lacksChanges) {
+            behind = lacksChanges;
+            onBehind.accept(behind);
         }
     }
 }

@@ -12,7 +12,6 @@ import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import java.io.IOException;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -51,11 +50,14 @@ final class SharedNodes {
 
     /** As the bus has told last. */
     private volatile Map<NodeId, String> versions = Map.of();
-    /** Versions that this node has had. The thread of {@link Agreement} uses this, and the next field. */
-    private final Set<String> known = new HashSet<>();
+    /** Versions that this node has had. */
+    private final Set<String> known = ConcurrentHashMap.newKeySet();
+    /** Only for the thread of {@link Agreement}. */
     private String told = "";
     /** The nodes whose document this node has merged, or has had itself, since it has started or was last alone. */
     private final Set<NodeId> caughtUpWith = ConcurrentHashMap.newKeySet();
+    /** The nodes that had an unknown version when this node became a primary, and whose document it has not got since. */
+    private final Set<NodeId> ahead = ConcurrentHashMap.newKeySet();
     /** Guarded by this object. */
     private final Map<NodeId, Attempt> attempts = new HashMap<>();
 
@@ -158,6 +160,7 @@ final class SharedNodes {
         try (NodeConnection peer = connector.openStranger(node, keys.isOpen())) {
             if (new DocumentExchange(peer, node.id(), keys).run(sharing.state())) {
                 caughtUpWith.add(node.id());
+                ahead.remove(node.id());
             }
         } catch (IOException | RuntimeException reason) {
             failure = String.valueOf(reason.getMessage());
@@ -208,6 +211,21 @@ final class SharedNodes {
         Map<NodeId, String> latest = versions;
         return others().stream().filter(node -> node.pongReceivedMs() != 0 && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL)
                 && latest.getOrDefault(node.id(), "").isEmpty()).toList();
+    }
+
+    /** This node has become a primary. Notes the nodes that may have changes which it lacks. */
+    void promoted() {
+        ahead.addAll(versions.keySet());
+    }
+
+    /** Whether this primary still lacks the document of a node that was ahead of it at its promotion, and that has not failed. */
+    boolean isBehind() {
+        ahead.removeIf(id -> {
+            NodeView node = cluster.view().node(id);
+            String theirs = versions.getOrDefault(id, "");
+            return node == null || node.is(NodeFlag.FAIL) || !theirs.isEmpty() && (known.contains(theirs) || theirs.equals(sharing.document().version()));
+        });
+        return !ahead.isEmpty();
     }
 
     /** Whether all nodes that can be reached have told that they have applied a document. */

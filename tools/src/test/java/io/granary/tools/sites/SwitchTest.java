@@ -1,5 +1,6 @@
 package io.granary.tools.sites;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.SimulatedServer;
@@ -152,6 +153,42 @@ class SwitchTest extends TwoSites {
         assertThat(us.contents()).isEqualTo(keys);
         us.ask("SET", "new", 1);
         soon(() -> assertThat(eu.contents()).isEqualTo(us.contents()));
+    }
+
+    @Simulated
+    void aReplicaThatHasMissedTheSwitchAcceptsNoWriteWhenItIsElected() {
+        pair(new Shape(3, 1), new Shape(1, 0));
+        SimulatedServer replica = electAbsentReplica(
+                () -> soon(() -> assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "TAKEOVER")).contains("waitedMs")));
+        soon(() -> assertThat(eu.ask(replica, "SET", "a", 1)).startsWith("READONLY This site is a standby"));
+    }
+
+    @Simulated
+    void aReplicaThatHasMissedAnotherChangeAcceptsWritesWhenItHasIt() {
+        pair(new Shape(3, 1), new Shape(1, 0));
+        SimulatedServer replica = electAbsentReplica(() -> {
+            eu.ask(eu.servers().getFirst(), "ACL", "SETUSER", "missed");
+            line.cut();
+            Pause.ms(3 * Site.NODE_TIMEOUT_MS);
+        });
+        soon(() -> assertThat(eu.ask(replica, "SET", "a", 1)).isEqualTo("OK"));
+    }
+
+    /** A replica of eu misses a change of the shared document, and is elected before it can ask for it. Returns when it can. */
+    private SimulatedServer electAbsentReplica(Runnable change) {
+        SimulatedServer primary = eu.owner(Slot.of("a".getBytes(US_ASCII)));
+        SimulatedServer replica = eu.replicasOf(primary).getFirst();
+        assertThat(replica.host().pause()).isTrue();
+        change.run();
+        // its links on the bus go on
+        replica.host().dropHandshakes(true);
+        primary.kill(false);
+        replica.host().resume();
+        soon(() -> assertThat(eu.myself(replica).isPrimary()).isTrue());
+        soon(() -> assertThat(eu.ask(replica, "GET", "a")).isEqualTo("(nil)"));
+        assertThat(eu.ask(replica, "SET", "a", 1)).startsWith("CLUSTERDOWN This site");
+        replica.host().dropHandshakes(false);
+        return replica;
     }
 
     /** Begins a switch to us, and returns as soon as the first node of eu is closed. The operator does not wait for the result. */

@@ -45,6 +45,10 @@ public final class Following implements AutoCloseable {
     @GuardedBy("this")
     private @Nullable Confirmation confirmation;
 
+    /** Whether this node has become a primary, and may have missed the next epoch while it was away. */
+    @GuardedBy("this")
+    private boolean behind;
+
     private record Known(@Nullable FollowPlan plan, @Nullable Site site, @Nullable SiteState state) {}
 
     private record Confirmation(String id, long epoch) {}
@@ -55,6 +59,7 @@ public final class Following implements AutoCloseable {
         this.condition = condition;
         this.log = log;
         upkeep = new MarkerUpkeep(keyspace, this::plan, shared::isKnownToAll, faults);
+        shared.onBehind(this::behind);
         shared.onChange(this::apply);
     }
 
@@ -267,7 +272,18 @@ public final class Following implements AutoCloseable {
         }
         Site former = known.site();
         boolean stays = known.state() == SiteState.ACTIVE && former != null && former.isIn(site.pair().id(), site.epoch());
-        return stays || new Confirmation(site.pair().id(), site.epoch()).equals(confirmation) ? SiteState.ACTIVE : SiteState.UNCONFIRMED;
+        boolean confirmed = stays || new Confirmation(site.pair().id(), site.epoch()).equals(confirmation);
+        return confirmed && !behind ? SiteState.ACTIVE : SiteState.UNCONFIRMED;
+    }
+
+    private synchronized void behind(boolean now) {
+        Site site = known.site();
+        if (site != null && known.state() == SiteState.ACTIVE) {
+            // if the missing changes bring no later epoch, this node is active again without a further confirmation
+            confirmation = new Confirmation(site.pair().id(), site.epoch());
+        }
+        behind = now;
+        apply(known.plan(), site);
     }
 
     /** The error for clients that write; null if they may. */
