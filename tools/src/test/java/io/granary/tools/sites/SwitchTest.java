@@ -45,7 +45,6 @@ class SwitchTest extends TwoSites {
         writers.verify(eu, 2);
         soon(() -> assertThat(us.contents()).isEqualTo(eu.contents()));
         assertThat(fullSyncs()).isEqualTo(fullSyncs);
-        System.out.println("writes have paused for " + writers.longestPause().toMillis() + " ms");
         assertThat(writers.longestPause()).isLessThan(Duration.ofSeconds(1));
     }
 
