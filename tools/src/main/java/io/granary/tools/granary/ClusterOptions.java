@@ -12,6 +12,7 @@ import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -68,6 +69,11 @@ final class ClusterOptions {
         Access access = credentials.access(timeoutMs());
         Caller caller = access.caller();
         return local ? access.calledBy(new Caller(caller.program(), true, data.option() + caller.options())) : access;
+    }
+
+    /** As {@link Suggestion#of}, with the options of this call for the connection. An empty word stands for the cluster of {@code granary up}. */
+    String suggestion(String... words) {
+        return Suggestion.of(Stream.of(words).filter(word -> !word.isEmpty()).toArray(String[]::new)) + patientAccess().caller().options();
     }
 
     /** The TLS settings for a connection to a server outside of the cluster; null for an unencrypted connection. */

@@ -68,7 +68,7 @@ final class FollowingCommand implements Callable<Integer> {
                 return ExitCode.OK;
             }
             if (pair != null) {
-                return new PairReport(screen, name()).tell(state, pair) ? ExitCode.OK : ExitCode.UNHEALTHY;
+                return new PairReport(options, name()).tell(state, pair) ? ExitCode.OK : ExitCode.UNHEALTHY;
             }
             if (state.phase().equals("none")) {
                 screen.say("The cluster follows no server");
@@ -96,7 +96,7 @@ final class FollowingCommand implements Callable<Integer> {
     private int open(Follower follower, @Nullable PairState pair) throws IOException {
         if (pair == null || pair.isStandby() || pair.isClosed()) {
             throw new IOException(pair == null ? "the cluster belongs to no pair"
-                    : pair.other() + " is the active site. If it is lost: " + Suggestion.of("take-over", name(), "--lost"));
+                    : pair.other() + " is the active site. If it is lost: " + options.suggestion("take-over", name(), "--lost"));
         }
         if (pair.isUnconfirmed()) {
             options.consent().require(options.screen(), "Accept writes here? If " + pair.other()

@@ -26,10 +26,10 @@ final class LostTakeOver {
     /** @param incomplete whether slots may lack keys */
     int run(boolean incomplete) throws IOException {
         PairState pair = follower.state().pair().orElseThrow(() -> new IOException(
-                "the cluster belongs to no pair. To accept writes without the server that it follows: " + Suggestion.of("following", node, "--stop")));
+                "the cluster belongs to no pair. To accept writes without the server that it follows: " + options.suggestion("following", node, "--stop")));
         if (pair.isActive() || pair.isUnconfirmed()) {
             throw new IOException("this site is the active one already"
-                    + (pair.isActive() ? "" : ". To let it accept writes: " + Suggestion.of("following", node, "--open")));
+                    + (pair.isActive() ? "" : ". To let it accept writes: " + options.suggestion("following", node, "--open")));
         }
         Screen screen = options.screen();
         try {
@@ -48,13 +48,13 @@ final class LostTakeOver {
     private void requireAllowed(PairState pair, JsonNode found, boolean incomplete) throws IOException {
         if (found.path("otherSiteWorks").asBoolean()) {
             throw new ClusterUnhealthy(pair.other() + " works, and accepts writes. " + (pair.isClosed()
-                    ? "To make this site its standby: " + PairReport.rejoin(node, pair)
-                    : "To swap the roles without a loss: " + Suggestion.of("take-over", node)));
+                    ? "To make this site its standby: " + PairReport.rejoin(options, node, pair.epoch())
+                    : "To swap the roles without a loss: " + options.suggestion("take-over", node)));
         }
         if (!slots(found).isEmpty() && !incomplete) {
             throw new ClusterUnhealthy("slots " + slots(found) + " may lack keys. "
                     + (found.path("applying").asBoolean() ? "This site still loads a copy that has arrived, so try again soon. " : "")
-                    + "To take over without these keys: " + Suggestion.of("take-over", node, "--lost", "--incomplete"));
+                    + "To take over without these keys: " + options.suggestion("take-over", node, "--lost", "--incomplete"));
         }
     }
 
@@ -83,6 +83,6 @@ final class LostTakeOver {
         screen.say(screen.good("This site has taken over from " + pair.other()) + (completeMs == 0 ? "" : ": complete up to " + PairState.time(completeMs))
                 + (slots(result).isEmpty() ? "" : ", except for slots " + slots(result)));
         screen.say("Give your applications the address of this site now. When the other one is back: "
-                + Suggestion.of("rejoin", pair.other(), "--surplus", "surplus-" + result.path("epoch").asLong()));
+                + PairReport.rejoin(options, pair.other(), result.path("epoch").asLong()));
     }
 }

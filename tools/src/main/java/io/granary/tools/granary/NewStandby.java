@@ -129,7 +129,7 @@ final class NewStandby {
         options.deadline().await(() -> follower.state().pair().filter(pair -> pair.completeUpToMs() == 0).isEmpty());
         FollowState state = follower.state();
         screen.say(Table.counted(copied.keys(), "key", "keys") + " copied");
-        state.pair().ifPresent(pair -> new PairReport(screen, node).tell(state, pair));
+        state.pair().ifPresent(pair -> new PairReport(options, node).tell(state, pair));
         return state;
     }
 }

@@ -8,12 +8,14 @@ import java.util.List;
 /** Says what a site of a pair does, and what it knows of the other site. */
 final class PairReport {
 
+    private final ClusterOptions options;
     private final Screen screen;
     private final String node;
 
     /** @param node a node of the site, for commands that the user can type */
-    PairReport(Screen screen, String node) {
-        this.screen = screen;
+    PairReport(ClusterOptions options, String node) {
+        this.options = options;
+        screen = options.screen();
         this.node = node;
     }
 
@@ -30,16 +32,16 @@ final class PairReport {
             boolean followed = pair.otherState().equals("standby");
             screen.say(screen.good("This site is active") + (followed ? ", and " + pair.other() + " is its standby" : ""));
             if (pair.otherState().equals("closed")) {
-                problems.add(pair.other() + " is closed. To make it the standby: " + rejoin(pair.other(), pair));
+                problems.add(pair.other() + " is closed. To make it the standby: " + rejoin(options, pair.other(), pair.epoch()));
             } else if (!followed && !pair.otherState().isEmpty() && pair.problem().isEmpty()) {
                 problems.add(pair.other() + " has not heard of the take-over yet");
             }
         } else if (pair.isClosed()) {
             screen.say("This site is closed, because " + pair.other() + " has taken over");
-            problems.add("to make it the standby: " + rejoin(node, pair));
+            problems.add("to make it the standby: " + rejoin(options, node, pair.epoch()));
         } else {
             screen.say("This site has restarted. It refuses writes until " + pair.other() + " confirms that it has not taken over");
-            problems.add("if you know that it has not: " + Suggestion.of("following", node, "--open"));
+            problems.add("if you know that it has not: " + options.suggestion("following", node, "--open"));
         }
         problems.forEach(problem -> screen.warn("granary: " + problem));
         return problems.isEmpty();
@@ -56,7 +58,7 @@ final class PairReport {
     }
 
     /** The command for a closed site. */
-    static String rejoin(String closed, PairState pair) {
-        return Suggestion.of("rejoin", closed, "--surplus", "surplus-" + pair.epoch());
+    static String rejoin(ClusterOptions options, String closed, long epoch) {
+        return options.suggestion("rejoin", closed, "--surplus", "surplus-" + epoch);
     }
 }

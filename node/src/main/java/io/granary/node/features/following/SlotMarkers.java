@@ -3,11 +3,9 @@ package io.granary.node.features.following;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
-import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StripeLock;
-import java.io.IOException;
 import java.util.Objects;
 
 /** The {@link Marker}s of all slots of a cluster, as their owners have told them. */
@@ -16,18 +14,14 @@ public final class SlotMarkers {
     private final long[] copyNumbers = new long[Slot.COUNT];
     private final long[] positions = new long[Slot.COUNT];
 
-    /** The markers of some slots of this node: a line {@code slot copy position} for each slot that has one. */
-    public static String text(DispatchServices services, SlotSet slots) throws IOException {
+    /** The markers of some slots of this node: a line {@code slot copy position} for each slot that has one. Not for an event loop. */
+    public static String text(DispatchServices services, SlotSet slots) {
         Keyspace keyspace = services.keyspace();
         Marker marker = new Marker(Objects.requireNonNull(services.table().find("SET")), 0);
         StringBuilder text = new StringBuilder();
         for (int slot : slots.toArray()) {
             StripeLock lock = keyspace.lock(slot);
-            try {
-                lock.lock();
-            } catch (HeldLongException _) {
-                throw new IOException("a script is busy");
-            }
+            lock.lock();
             try {
                 SlotStore store = keyspace.storeIfPresent(0, slot);
                 if (store != null) {
