@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 
@@ -89,7 +90,7 @@ class PairOperatorTest extends TwoSites {
             requireWrites();
         }
         Stream.of("site-unconfirmed", "site-closed", "site-switching", "other-site-silent", "other-site-unpaired", "standby-missing",
-                "standby-behind", "standby-copying").forEach(code -> Simulation.count(code, codes.contains(code)));
+                "standby-behind").forEach(code -> Simulation.count(code, codes.contains(code)));
     }
 
     @Simulated
@@ -118,6 +119,37 @@ class PairOperatorTest extends TwoSites {
         repair();
         assertThat(codes).contains("other-site-unpaired");
         requireWrites();
+    }
+
+    @Simulated
+    void neitherSiteIsOkDuringASlowCopy() throws IOException {
+        pair(new Shape(1, 0), new Shape(1, 0));
+        RandomGenerator random = new SplittableRandom(Simulation.seed());
+        strike(Disaster.ISOLATION, eu, random);
+        us.ask("SET", "large", random.ints(20_000).mapToObj(Integer::toHexString).collect(Collectors.joining()));
+        line.heal();
+        line.bytesPerSecond(5000);
+        Pause.ms(ROUND_MS);
+        operator.follow(firstLine(eu), eu, us);
+        Pause.ms(ROUND_MS / 2);
+
+        assertThat(firstLine(eu)).contains("copies the keys of the active site", "Wait for the copy");
+        assertThat(firstLine(us)).contains("the standby, " + eu.address() + ", lacks writes");
+        repair();
+        requireWrites();
+    }
+
+    @Simulated
+    void theActiveSiteGivesUpAStandbyThatIsLostForGood() throws IOException {
+        pair(new Shape(2, 0), new Shape(1, 0));
+        us.losePower();
+        Pause.ms(ROUND_MS);
+
+        String advice = firstLine(eu);
+        assertThat(advice).endsWith("if it is lost for good, run granary following " + eu.address() + " --stop");
+        assertThat(eu.granary("following", eu.address(), "--stop").code()).isZero();
+        soon(() -> assertThat(Run.expecting(0, "check", eu.address()).out()).doesNotContain("site"));
+        assertThat(write(eu)).isTrue();
     }
 
     private void strike(Disaster disaster, Site hit, RandomGenerator random) throws IOException {

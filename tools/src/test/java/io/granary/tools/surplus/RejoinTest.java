@@ -231,6 +231,24 @@ class RejoinTest extends TwoSites {
 
     @Tag("system")
     @Simulated
+    void aShardThatIsLostForGoodIsAGap() throws IOException {
+        pair(new Shape(3, 0));
+        writeDuringACut();
+        SimulatedServer lost = eu.owner(slot(HIGH));
+        lost.kill(false);
+        takeOver();
+        assertThat(rejoin(3).err()).contains(lost.address() + " does not answer");
+        Pause.ms(5L * Site.NODE_TIMEOUT_MS);
+        Run.of("fix", eu.address(), "--fix-with-unreachable-primaries", "--yes", "--timeout", "5");
+        granary("del-node", eu.address(), lost.address());
+
+        assertThat(gaps(rejoin(0), false)).isEqualTo(SlotSet.parse("10922-16383"));
+        assertThat(listed()).containsExactly("changed\t0\t\"b\"");
+        awaitCopy(eu, us);
+    }
+
+    @Tag("system")
+    @Simulated
     void aRestartWithoutFilesIsAGap() throws IOException {
         pair(new Shape(1, 0), "--save", "");
         writeDuringACut();
