@@ -21,6 +21,8 @@ public final class SlotTrim {
 
     /** The hint with which Granary announces that the next deletions only remove the keys of a slot that another node owns now. */
     private static final List<String> LOST = List.of("CLUSTER", "SYNCSLOTS", "CONF", "LOST-SLOT");
+    /** Where the ranges of {@code CLUSTER SYNCSLOTS IMPORT NAME job SLOTSRANGE} begin. */
+    private static final int FIRST_IMPORTED = 6;
 
     private SlotTrim() {}
 
@@ -31,8 +33,14 @@ public final class SlotTrim {
         unit.arg(Integer.toString(slot));
     }
 
-    /** The {@linkplain #slots slots} of a request, or the slot whose loss it {@linkplain #announceLoss announces}. */
+    /**
+     * The {@linkplain #slots slots} of a request, or the slot whose loss it {@linkplain #announceLoss announces}, or the slots whose import
+     * it begins. The next requests for these slots are no changes that clients see.
+     */
     public static @Nullable SlotSet givenUp(Request request) {
+        if (request.count() > FIRST_IMPORTED && request.is(0, "CLUSTER") && request.is(1, "SYNCSLOTS") && request.is(2, "IMPORT")) {
+            return ranges(request, FIRST_IMPORTED, request.count());
+        }
         boolean lost = request.count() == LOST.size() + 1 && request.is(0, LOST.getFirst())
                 && IntStream.range(1, LOST.size()).allMatch(i -> request.is(i, LOST.get(i))) && number(request, LOST.size()) >= 0;
         return lost ? SlotSet.of((int) number(request, LOST.size())) : slots(request);

@@ -8,6 +8,7 @@ import io.granary.node.shared.SharedUsers;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.Slot;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -50,6 +51,11 @@ class LastingStandbyTest extends TwoSites {
         line.cut();
         line.reset();
         IntStream.range(0, 4).forEach(i -> assertThat(eu.ask("SET", "{06S}large", Integer.toString(i).repeat(100_000))).isEqualTo("OK"));
+    }
+
+    /** Letters that compression hardly shortens. */
+    private static String noise(int length) {
+        return new Random(length).ints(length, 'a', 'z').mapToObj(Character::toString).collect(Collectors.joining());
     }
 
     private void restartOneByOne(Site site) {
@@ -106,8 +112,7 @@ class LastingStandbyTest extends TwoSites {
         pair();
         Map<String, String> old = us.contents();
         overrunBacklog();
-        String noise = new Random(1).ints(200_000, 'a', 'z').mapToObj(Character::toString).collect(Collectors.joining());
-        eu.ask("SETRANGE", "{06S}large", 0, noise);
+        eu.ask("SETRANGE", "{06S}large", 0, noise(200_000));
         write();
 
         line.bytesPerSecond(10_000);
@@ -158,6 +163,46 @@ class LastingStandbyTest extends TwoSites {
         Pause.ms(5000);
         assertThat(us.contents()).as("after the site was created anew").isEqualTo(copy);
         assertThat(us.ask(us.runner(), "AUTH", "shop", "secret")).isEqualTo("OK");
+    }
+
+    @Simulated
+    void theSlotsOfAPrimaryThatHasLostItsKeysKeepThemWhereverTheyMove() {
+        start(new Shape(2, 0), List.of("--save", ""), new Shape(1, 1), List.of());
+        eu.ask("SET", MOVING, "only copy");
+        pair();
+        eu.runner().kill(false);
+        eu.start();
+        soon(() -> assertThat(us.ask(us.runner(), "INFO", "following")).contains("may have lost its data"));
+
+        eu.awaitWhole();
+        eu.moveSlot(MOVING_SLOT, eu.owner(Slot.COUNT - 1));
+        Pause.ms(4000);
+        us.failOver(us.replicasOf(us.runner()).getFirst());
+        Pause.ms(4000);
+        assertThat(us.ask("GET", MOVING)).isEqualTo("only copy");
+
+        granary("following", us.address(), "--copy-again", "--yes");
+        awaitEqual();
+    }
+
+    @Simulated
+    void aSlotThatLeavesEmptyAndReturnsShowsNoPartOfItsImport() {
+        start(new Shape(2, 0), new Shape(1, 0));
+        pair();
+        SimulatedServer first = eu.runner();
+        letRunnerSeeOwners(false);
+        line.bytesPerSecond(20_000);
+
+        eu.moveSlot(MOVING_SLOT, eu.owner(Slot.COUNT - 1));
+        eu.ask("MSET", "{b}1", noise(50_000), "{b}2", noise(50_001));
+        eu.moveSlot(MOVING_SLOT, first);
+
+        List<String> counts = new ArrayList<>();
+        soon(() -> {
+            counts.add(us.ask("EXISTS", "{b}1", "{b}2"));
+            assertThat(counts).endsWith("2");
+        });
+        assertThat(counts).doesNotContain("1");
     }
 
     @Simulated

@@ -329,9 +329,13 @@ final class Link implements AutoCloseable {
         return lost || lineage.isHeld();
     }
 
-    /** Tells whether the shard is one of the {@link LostShards}. */
-    void lost(boolean now) {
-        lost = now;
+    /** Tells whether the primary has the history of the copy, and learns whether the shard is lost. */
+    void compare(LostShards shards) {
+        boolean refuses = lineage.isHeld();
+        if (refuses || intake.streams()) {
+            shards.hasHistory(shard, !refuses);
+        }
+        lost = shards.includes(shard);
     }
 
     /** As {@link Lineage#release}. */

@@ -5,13 +5,15 @@ import io.granary.node.features.following.link.UpstreamTopology.Members;
 import io.granary.slots.SlotSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Notices that slots of an upstream cluster have left a primary without their keys. The primary has then failed or vanished, and no replica
  * has taken its place: an operator has given the slots to another node, or has created the cluster anew. A link to the new owner has no
  * {@link Lineage}, so it would empty slots of which the cluster may have the only copy. Therefore the runner keeps the former shards, until the
- * primary is back, or the operator allows the new copy.
+ * primary is back, or the operator allows the new copy. The same holds for slots that move away from a primary which has lost its data.
  */
 final class LostShards {
 
@@ -22,9 +24,17 @@ final class LostShards {
     @GuardedBy("this")
     private Set<String> lost = Set.of();
 
-    /** @param followed the shards of an earlier runner */
-    LostShards(List<UpstreamShard> followed) {
+    /** The IDs of the followed shards whose primaries lack the history of the copy. A next runner finds this out too late. */
+    @GuardedBy("this")
+    private final Set<String> emptied;
+
+    /**
+     * @param followed the shards of an earlier runner
+     * @param emptied its {@link #emptied()}
+     */
+    LostShards(List<UpstreamShard> followed, String emptied) {
         this.followed = followed;
+        this.emptied = Stream.of(emptied.split(" ")).filter(id -> !id.isEmpty()).collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Takes what the upstream says now. Returns the shards to follow, which are none as long as it has said nothing. */
@@ -34,8 +44,11 @@ final class LostShards {
         }
         Set<String> known = followed.stream().map(UpstreamShard::id).collect(Collectors.toSet());
         Set<String> before = lost;
-        lost = followed.stream().filter(shard -> isLost(shard, before.contains(shard.id()), known, now)).map(UpstreamShard::id)
-                .collect(Collectors.toSet());
+        emptied.retainAll(known);
+        Set<String> withoutData = Set.copyOf(emptied);
+        lost = followed.stream()
+                .filter(shard -> withoutData.contains(shard.id()) ? !hasOwner(shard, shard.slots(), now) : isLost(shard, before.contains(shard.id()), known, now))
+                .map(UpstreamShard::id).collect(Collectors.toSet());
         if (lost.isEmpty()) {
             followed = now.shards();
         }
@@ -51,9 +64,27 @@ final class LostShards {
         boolean removed = !now.failed().contains(shard.id()) && !wasLost;
         SlotSet left = now.shards().stream().filter(owner -> removed && known.contains(owner.id())).map(UpstreamShard::slots)
                 .reduce(shard.slots(), SlotSet::minus);
-        // an owner at one of the shard's addresses gets its link, whose lineage decides
-        return !left.isEmpty() && now.shards().stream().noneMatch(
-                owner -> (owner.id().equals(shard.id()) || shard.servers().contains(owner.primary())) && left.minus(owner.slots()).isEmpty());
+        return !left.isEmpty() && !hasOwner(shard, left, now);
+    }
+
+    /** Whether the shard still owns some slots. An owner at one of its addresses gets its link, whose lineage decides. */
+    private static boolean hasOwner(UpstreamShard shard, SlotSet slots, Members now) {
+        return now.shards().stream().anyMatch(
+                owner -> (owner.id().equals(shard.id()) || shard.servers().contains(owner.primary())) && slots.minus(owner.slots()).isEmpty());
+    }
+
+    /** Notes what the link of a shard has found out about its primary. */
+    synchronized void hasHistory(UpstreamShard shard, boolean has) {
+        if (has) {
+            emptied.remove(shard.id());
+        } else if (shard.isPart()) {
+            emptied.add(shard.id());
+        }
+    }
+
+    /** For the next runner. */
+    synchronized String emptied() {
+        return String.join(" ", emptied);
     }
 
     synchronized List<UpstreamShard> followed() {
@@ -69,6 +100,7 @@ final class LostShards {
         Set<String> released = lost;
         followed = followed.stream().filter(shard -> !released.contains(shard.id())).toList();
         lost = Set.of();
+        emptied.clear();
         return released.size();
     }
 }

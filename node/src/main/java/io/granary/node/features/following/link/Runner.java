@@ -50,9 +50,9 @@ public final class Runner implements AutoCloseable {
     private volatile @Nullable String failure;
     private @Nullable FollowPlan followed;
     private ShardLinks shardLinks = new ShardLinks(Map.of());
-    private volatile LostShards lostShards = new LostShards(List.of());
+    private volatile LostShards lostShards = new LostShards(List.of(), "");
     private @Nullable CopyNumbers copyNumbers;
-    /** What this runner has stored about the whole upstream: its servers, and its shards in place of the slots. */
+    /** What this runner has stored about the whole upstream: its servers, its shards in place of the slots, and the emptied ones in place of the last steps. */
     private @Nullable State upstreamStored;
     private final Map<String, Link> links = new ConcurrentSkipListMap<>();
     private volatile boolean closed;
@@ -140,7 +140,7 @@ public final class Runner implements AutoCloseable {
             present = new UpstreamTopology(latest, services, storedServers(latest, earlier));
             Site site = services.following().site();
             present.learn(Server.parse(site == null ? "" : String.join(" ", site.servers())));
-            lostShards = new LostShards(earlier == null ? List.of() : UpstreamShard.parse(earlier.slots()));
+            lostShards = earlier == null ? new LostShards(List.of(), "") : new LostShards(UpstreamShard.parse(earlier.slots()), earlier.last());
             upstreamStored = earlier;
             shardLinks = new ShardLinks(storedShards(latest));
             topology = present;
@@ -162,7 +162,7 @@ public final class Runner implements AutoCloseable {
         boolean ticks = services.clock().nanos() - tickedNanos >= TICK_NANOS;
         tickedNanos = ticks ? services.clock().nanos() : tickedNanos;
         for (Link link : links.values()) {
-            link.lost(lostShards.includes(link.shard()));
+            link.compare(lostShards);
             link.measureLag();
             if (ticks) {
                 link.tick();
@@ -238,7 +238,7 @@ public final class Runner implements AutoCloseable {
     }
 
     private void storeUpstream(FollowPlan latest, List<Server> servers) throws IOException {
-        State state = new State(latest.firstCopyNumber(), "", 0, 0, servers, UpstreamShard.text(lostShards.followed()), "", "");
+        State state = new State(latest.firstCopyNumber(), "", 0, 0, servers, UpstreamShard.text(lostShards.followed()), lostShards.emptied(), "");
         if (!state.equals(upstreamStored)) {
             try (StoredLink stored = storedServers(latest.standaloneServer())) {
                 stored.write(state);

@@ -31,7 +31,7 @@ class LostShardsTest {
 
     @BeforeEach
     void continueAnEarlierRunner() throws IOException {
-        shards = new LostShards(members(A, "b 2 master - 100-16383", "c 3 slave b").shards());
+        shards = new LostShards(members(A, "b 2 master - 100-16383", "c 3 slave b").shards(), "");
     }
 
     @Test
