@@ -206,6 +206,31 @@ class LastingStandbyTest extends TwoSites {
     }
 
     @Simulated
+    void aLinkThatIsLateDoesNotBringBackAnOlderStateOfASlot() {
+        start(new Shape(2, 0), new Shape(2, 0));
+        eu.ask("SET", MOVING, "old");
+        pair();
+        SimulatedServer first = eu.runner();
+        SimulatedServer second = eu.owner(Slot.COUNT - 1);
+        // only the log of the second shard stops
+        eu.ask(second, "ACL", "SETUSER", SharedUsers.PAIR, "-psync");
+        eu.ask(second, "CLIENT", "KILL", "USER", SharedUsers.PAIR);
+        eu.ask("SET", "a", "late");
+
+        eu.moveSlot(MOVING_SLOT, second);
+        soon(() -> assertThat(eu.ask(second, "INFO", "commandstats")).contains("cmdstat_dump"));
+        eu.moveSlot(MOVING_SLOT, first);
+        eu.ask("SET", MOVING, "new");
+        soon(() -> assertThat(us.ask("GET", MOVING)).isEqualTo("new"));
+        assertThat(us.ask("EXISTS", "a")).as("the link of the second shard is still late").isEqualTo("0");
+
+        eu.ask(second, "ACL", "SETUSER", SharedUsers.PAIR, "+psync");
+        soon(() -> assertThat(us.ask("EXISTS", "a")).isEqualTo("1"));
+        Pause.ms(1000);
+        assertThat(us.ask("GET", MOVING)).isEqualTo("new");
+    }
+
+    @Simulated
     void anOwnerThatReturnsEmptyToTheNextRunnerGetsAllItsSlots() {
         start(new Shape(1, 0), new Shape(2, 0), "--save", "");
         pair();

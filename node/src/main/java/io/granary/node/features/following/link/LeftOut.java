@@ -32,6 +32,12 @@ final class LeftOut {
                 .map(entry -> entry.substring(kind.length()).toLowerCase(Locale.ROOT)).toList();
     }
 
+    /** What the operator can do about a command or type that this version does not have. */
+    static String advice(Target target, String name) {
+        return target.isStandby() ? "Upgrade the standby to the version of the active site"
+                : "To copy everything else, run 'granary following --stop --discard', and then 'granary follow' with --leave-out " + name;
+    }
+
     /** Whether the values of a module's type are left out. */
     boolean hasType(String name) {
         return has(types, name.toLowerCase(Locale.ROOT));

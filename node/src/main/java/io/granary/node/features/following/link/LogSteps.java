@@ -182,8 +182,7 @@ final class LogSteps implements AutoCloseable {
             if (!leftOut.hasCommand(request)) {
                 String name = request.toText(0, SHOWN_CHARS);
                 throw new IOException("the source uses the command '" + name + "', which this version does not have with these arguments. "
-                        + "To copy everything else, run 'granary following --stop --discard', and then 'granary follow' with --leave-out "
-                        + name);
+                        + LeftOut.advice(target, name));
             }
             plain = false;
         } else if (command.name().equals(StandaloneDatabases.SELECT) && !target.isStandby()) {

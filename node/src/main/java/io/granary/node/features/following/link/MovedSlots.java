@@ -114,13 +114,15 @@ final class MovedSlots {
         try (UpstreamSlots upstream = requireNonNull(read(() -> new UpstreamSlots(servers.present(), plan, services)))) {
             reading = upstream;
             List<Integer> some = missing.toBitSet().stream().limit(SLOTS_AT_ONCE).boxed().toList();
+            // before the slots are read: if one moves on while this link works through its log, the copy of its next owner has to win
+            long copyNumber = copyNumbers.next();
             for (Question question : requireNonNull(read(() -> upstream.ask(some)))) {
                 Moment moment = read(() -> upstream.answer(question));
                 if (moment == null) {
                     wait(question, upstream.reason());
-                } else if (reach(moment, log, owners, progress)) {
+                } else if (reach(moment, log, owners, progress) && owned.get().contains(question.slot())) {
                     waits = 0;
-                    send(question.slot(), upstream, owners, progress);
+                    send(question.slot(), copyNumber, upstream, owners, progress);
                     copied = true;
                 }
             }
@@ -194,9 +196,8 @@ final class MovedSlots {
     }
 
     /** No checkpoint is made meanwhile, so none has only a part of the slot. */
-    private void send(int slot, UpstreamSlots upstream, Owners owners, Progress progress) throws IOException, CopyFailure, UpstreamFailure {
-        // before the keys arrive: if the slot moves on meanwhile, the copy of its next owner has to win
-        long copyNumber = copyNumbers.next();
+    private void send(int slot, long copyNumber, UpstreamSlots upstream, Owners owners, Progress progress)
+            throws IOException, CopyFailure, UpstreamFailure {
         try (ReceivedSlot received = new ReceivedSlot(folder)) {
             for (Value value = read(upstream::nextValue); value != null; value = read(upstream::nextValue)) {
                 String module = DumpPayload.moduleType(value.payload());

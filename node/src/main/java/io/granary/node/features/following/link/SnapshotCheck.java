@@ -51,10 +51,8 @@ final class SnapshotCheck implements RdbVisitor {
             if (closed.getAsBoolean()) {
                 return false;
             }
-            String advice = ". To copy everything else, run 'granary following --stop --discard', and then 'granary follow' with "
-                    + "--leave-out " + missingType;
             throw new CopyFailure((failure instanceof RdbException unreadable ? unreadable.reason() : failure.getMessage())
-                    + (missingType == null ? "" : advice));
+                    + (missingType == null ? "" : ". " + LeftOut.advice(target, missingType)));
         }
     }
 
