@@ -81,7 +81,9 @@ class SlowLineTest extends TwoSites {
 
     @Simulated
     void duringASlowNewCopyTheOldOneServesReadsAndTheStandbyNamesTheBacklogThatItNeeds() {
-        pair("--repl-backlog-size", "64kb", "--client-output-buffer-limit", "replica 256kb 0 0");
+        // the copy takes several times the timeout
+        pair("--repl-backlog-size", "64kb", "--client-output-buffer-limit", "replica 256kb 0 0", "--repl-timeout", "5",
+                "--repl-ping-replica-period", "1");
         line.cut();
         line.reset();
         IntStream.range(0, 16).forEach(i -> eu.ask("SET", "key:" + i, digits(256 * KB)));
