@@ -76,6 +76,9 @@ public final class Redaction {
 
     /** {@code CLUSTER FOLLOW START host port ... AUTH username password}. A request with a wrong syntax may have AUTH anywhere. */
     private static BitSet ofFollow(Request request) {
+        if (request.count() > 4 && request.is(2, "ACCEPT")) {
+            return from(4, request.count());
+        }
         BitSet secret = new BitSet(request.count());
         for (int i = 2; i < request.count(); i++) {
             if (request.is(i, "AUTH")) {

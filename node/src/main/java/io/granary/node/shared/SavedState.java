@@ -61,6 +61,10 @@ public final class SavedState {
     }
 
     private static boolean isSaved(SharedEntry entry) {
+        // an old password would cut the standby off, and another cluster must not let the pair in
+        if (entry.kind().equals(SharedKind.USER.word()) && entry.name().equals(SharedUsers.PAIR)) {
+            return false;
+        }
         return SAVED.stream().anyMatch(kind -> kind.word().equals(entry.kind()))
                 || entry.kind().equals(SharedKind.SETTING.word()) && !ClusterKeys.LOGIN_SETTINGS.contains(entry.name())
                 && !NOT_SAVED.contains(entry.name());

@@ -27,6 +27,7 @@ class RedactionTest {
             CONFIG SET primaryauth secret | CONFIG SET primaryauth (redacted)
             CLUSTER FOLLOW START 127.0.0.1 1 AUTH ann secret TLS | CLUSTER FOLLOW START 127.0.0.1 1 AUTH (redacted) (redacted) TLS
             CLUSTER FOLLOW START 127.0.0.1 1 AUTH secret | CLUSTER FOLLOW START 127.0.0.1 1 AUTH (redacted)
+            CLUSTER FOLLOW ACCEPT NEW ann secret | CLUSTER FOLLOW ACCEPT NEW (redacted) (redacted)
             CLUSTER FOLLOW STATUS | CLUSTER FOLLOW STATUS
             """)
     void theEntryHasNoSecret(String request, String logged) {
