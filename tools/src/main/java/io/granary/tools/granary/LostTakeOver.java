@@ -36,7 +36,9 @@ final class LostTakeOver {
             JsonNode found = follower.checkLoss(options.patientAccess());
             requireAllowed(pair, found, incomplete);
             screen.warn(loss(pair, found));
-            screen.warn("If " + pair.other() + " is only cut off, it accepts writes until it hears of the take-over. Stop its clients if you can.");
+            int served = found.path("otherSiteSlots").asInt();
+            screen.warn(served > 0 ? pair.other() + " answers, and accepts writes for " + served + " slots. The take-over closes it."
+                    : "If " + pair.other() + " is only cut off, it accepts writes until it hears of the take-over. Stop its clients if you can.");
             options.consent().require(screen, "Take over from " + pair.other() + "?");
             tell(pair, follower.takeOverLost(!slots(found).isEmpty(), options.patientAccess()));
         } catch (ErrorReply failure) {

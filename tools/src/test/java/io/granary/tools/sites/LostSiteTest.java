@@ -100,6 +100,14 @@ class LostSiteTest extends TwoSites {
         assertThat(eu.contents()).isEqualTo(sent);
     }
 
+    @Simulated
+    void theOperatorLearnsThatAPartOfTheOtherSiteAcceptsWrites() {
+        pair(new Shape(3, 0), new Shape(1, 0), "--cluster-require-full-coverage", "no");
+        eu.owner(16383).kill(true);
+        assertThat(granary("take-over", us.address(), "--lost", "--yes").err()).containsPattern("answers, and accepts writes for 109\\d\\d slots");
+        soon(() -> assertThat(eu.askStandalone(eu.servers().getFirst(), "SET", "late", "1")).startsWith("READONLY This site is closed"));
+    }
+
     /** Takes 20 seconds on a slow line, also with compression. */
     private void writeLargeValue(String key) {
         byte[] bytes = new byte[20 * SLOW_BYTES_PER_SECOND];

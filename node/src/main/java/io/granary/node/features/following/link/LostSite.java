@@ -47,6 +47,8 @@ final class LostSite {
     private static final int APPLY_MS = 15_000;
     /** The log may end inside a unit, so that a link never reaches its end. */
     private static final int STILL_MS = 1500;
+    private static final int FURTHER_ROUNDS = 2;
+    private static final int FURTHER_ROUND_MS = 1000;
     private static final int POLL_MS = 20;
 
     private final LinkServices services;
@@ -90,8 +92,8 @@ final class LostSite {
         long latest = round.reports().stream().mapToLong(SiteReport::epoch).reduce(site.epoch(), Math::max);
         long epoch = site.isActiveIn(latest) ? latest : latest + 1;
         // a site that has lost its data works for its clients, but this one may have the only copy
-        boolean works = new Round(round.askedMs(), round.reports().stream().filter(SiteReport::isActive).toList()).coversAllSlots()
-                && runner.links().stream().noneMatch(link -> link.status().held());
+        SlotSet served = served(site, round);
+        boolean works = served.equals(SlotSet.ALL) && runner.links().stream().noneMatch(link -> link.status().held());
         if (works && !onlyChecks) {
             throw Errors.err(site.pair().other() + " works, and accepts writes");
         }
@@ -106,7 +108,21 @@ final class LostSite {
         }
         return new Json().put("epoch", epoch).put("completeUpTo", holdings.loss().completeUpToMs())
                 .put("incompleteSlots", holdings.incomplete().toString()).put("applying", !applied)
-                .put("otherSiteWorks", works).put("otherSiteAnswers", !round.reports().isEmpty());
+                .put("otherSiteWorks", works).put("otherSiteSlots", served.size());
+    }
+
+    /** The slots for which the other site accepts writes. A failover or a slot move there hides some of them for a moment. */
+    private SlotSet served(Site site, Round first) throws IOException {
+        SlotSet served = served(first);
+        for (int i = 0; i < FURTHER_ROUNDS && !served.isEmpty() && !served.equals(SlotSet.ALL); i++) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(FURTHER_ROUND_MS));
+            served = served.plus(served(ask(site)));
+        }
+        return served;
+    }
+
+    private static SlotSet served(Round round) {
+        return round.reports().stream().filter(SiteReport::isActive).map(SiteReport::slots).reduce(SlotSet.EMPTY, SlotSet::plus);
     }
 
     private Round ask(Site site) throws IOException {
