@@ -110,7 +110,7 @@ final class Completeness {
                 copyNumbers[slot] = checkpoint.copyNumbers()[slot];
                 previous[slot] = checkpoint.previous()[slot];
             });
-            lastSteps.add(LastSteps.text(previous, view));
+            lastSteps.add(LastSteps.text(copyNumbers, previous, view));
         }
         return new State(plan.firstCopyNumber(), "", round.askedMs(), 0, List.of(), SlotCopies.text(copyNumbers), lastSteps.toString(), "");
     }

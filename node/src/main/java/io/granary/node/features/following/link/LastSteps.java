@@ -1,12 +1,16 @@
 package io.granary.node.features.following.link;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.slots.Slot;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The last step that each owner has got. A node keeps its changes in their order. So an owner that has this step has all steps before it, in
@@ -17,24 +21,33 @@ final class LastSteps {
     private LastSteps() {}
 
     /**
-     * For each owner, the slot with the highest position.
+     * For each owner, the slot with the highest position, and the last slot of its latest copy. The keys of a slot that has moved at the
+     * upstream come late, but have low positions.
      *
      * @param previous the position of the last step of each slot
      */
-    static Map<Integer, Long> of(long[] previous, ClusterView view) {
-        Map<String, Integer> latest = new HashMap<>();
+    static Map<Integer, Long> of(long[] copyNumbers, long[] previous, ClusterView view) {
+        Map<NodeId, Integer> highest = new HashMap<>();
+        Map<NodeId, Integer> ofLatestCopy = new HashMap<>();
+        BinaryOperator<Integer> higher = (one, other) -> previous[one] >= previous[other] ? one : other;
+        BinaryOperator<Integer> later =
+                (one, other) -> copyNumbers[one] == copyNumbers[other] ? higher.apply(one, other) : copyNumbers[one] > copyNumbers[other] ? one : other;
         for (int slot = 0; slot < Slot.COUNT; slot++) {
             NodeView owner = previous[slot] == 0 ? null : view.owner(slot);
             if (owner != null) {
-                latest.merge(owner.id().hex(), slot, (one, other) -> previous[one] >= previous[other] ? one : other);
+                highest.merge(owner.id(), slot, higher);
+                ofLatestCopy.merge(owner.id(), slot, later);
             }
         }
-        return latest.values().stream().collect(Collectors.toMap(slot -> slot, slot -> previous[slot]));
+        Map<Integer, Long> steps = new TreeMap<>();
+        Stream.concat(highest.values().stream(), ofLatestCopy.values().stream()).forEach(slot -> steps.put(slot, previous[slot]));
+        return steps;
     }
 
-    /** {@code slot:position} for each owner. */
-    static String text(long[] previous, ClusterView view) {
-        return of(previous, view).entrySet().stream().map(step -> step.getKey() + ":" + step.getValue()).collect(Collectors.joining(" "));
+    /** {@code slot:position} for each of these steps. */
+    static String text(long[] copyNumbers, long[] previous, ClusterView view) {
+        return of(copyNumbers, previous, view).entrySet().stream().map(step -> step.getKey() + ":" + step.getValue())
+                .collect(Collectors.joining(" "));
     }
 
     /** Reads what {@link #text} has written: the positions of these slots, and 0 for all others. */

@@ -265,7 +265,8 @@ final class Link implements AutoCloseable {
             try {
                 stored.update(copy.number(), services.clock().nanos(), () -> new State(
                         copy.number(), copy.id(), place.offset(), place.database(), servers.known(),
-                        SlotCopies.text(checkpoint.copyNumbers()), LastSteps.text(checkpoint.previous(), services.view().get()), lineage.text()));
+                        SlotCopies.text(checkpoint.copyNumbers()),
+                        LastSteps.text(checkpoint.copyNumbers(), checkpoint.previous(), services.view().get()), lineage.text()));
             } catch (IOException reason) {
                 problem = reason.getMessage();
             }

@@ -112,7 +112,7 @@ final class Progress {
 
     /** The last step that each owner has got: the position by slot. */
     Map<Integer, Long> lastSteps(ClusterView view) {
-        return LastSteps.of(previous, view);
+        return LastSteps.of(copyNumbers, previous, view);
     }
 
     /** The position of the last step that was sent for a slot. */

@@ -56,7 +56,8 @@ final class StoredLink implements AutoCloseable {
                 copyNumbers[slot] = 0;
                 previous[slot] = 0;
             });
-            return new State(copyNumber, id, offset, database, servers, SlotCopies.text(copyNumbers), LastSteps.text(previous, view), lineage);
+            return new State(copyNumber, id, offset, database, servers, SlotCopies.text(copyNumbers),
+                    LastSteps.text(copyNumbers, previous, view), lineage);
         }
     }
 

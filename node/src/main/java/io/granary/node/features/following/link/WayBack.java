@@ -78,20 +78,20 @@ final class WayBack {
             try (StoredLink link = stored(name)) {
                 // one snapshot is cheaper than a copy of each slot
                 link.write(new State(point.copyNumber(), slots.isEmpty() ? "" : position.id(), position.offset(), 0, shard(position).servers(),
-                        copies(slots, point), lastSteps(slots), Lineage.text(position.id(), position.offset())));
+                        copies(slots, point), lastSteps(slots, point), Lineage.text(position.id(), position.offset())));
             }
         }
-        completeness.begin(point.copyNumber(), point.closedMs(), copies(kept, point), lastSteps(kept));
+        completeness.begin(point.copyNumber(), point.closedMs(), copies(kept, point), lastSteps(kept, point));
     }
 
     private static String copies(SlotSet slots, SwitchPoint point) {
         return SlotCopies.text(SlotCopies.of(slots, point.copyNumber()));
     }
 
-    private String lastSteps(SlotSet slots) {
+    private String lastSteps(SlotSet slots, SwitchPoint point) {
         long[] previous = new long[Slot.COUNT];
         slots.forEach(slot -> previous[slot] = KeptSlots.KEPT);
-        return LastSteps.text(previous, services.view().get());
+        return LastSteps.text(SlotCopies.of(slots, point.copyNumber()), previous, services.view().get());
     }
 
     /** The only node of a cluster does not know its own address. */
