@@ -71,18 +71,17 @@ final class Procedures {
     /** {@code take-over --lost}, with {@code --incomplete} if it has to be. Returns whether the command has succeeded. */
     boolean takeOverLost(Meanwhile meanwhile) {
         Site site = roles.standby();
-        incomplete = site.running().stream().map(server -> json(Damage.tell(site, server, "CLUSTER", "FOLLOW", "LOST", "CHECK")))
-                .filter(JsonNode::isObject).findFirst().map(Procedures::incompleteSlots).orElse(SlotSet.EMPTY);
-        if (!incomplete.isEmpty() && roles.hasIntactCopy(site) && !ledger.hasOwnLoss()) {
-            fail("An undisturbed standby has the incomplete slots %s", incomplete);
-        }
         roles.beginChange();
-        Run run = incomplete.isEmpty() ? run(site, meanwhile, "take-over", "--lost")
-                : run(site, meanwhile, "take-over", "--lost", "--incomplete");
-        boolean succeeded = run.code() == 0;
-        if (!incomplete.isEmpty()) {
-            incomplete = succeeded ? incompleteSlots(json(run.out())) : SlotSet.ALL;
+        incomplete = SlotSet.EMPTY;
+        Run run = run(site, meanwhile, "take-over", "--lost");
+        if (run.err().contains("--incomplete")) {
+            if (roles.hasIntactCopy(site) && !ledger.hasOwnLoss()) {
+                fail("An undisturbed standby is incomplete: %s", run.err());
+            }
+            run = run(site, Meanwhile.NOTHING, "take-over", "--lost", "--incomplete");
+            incomplete = run.code() == 0 ? SavedSurplus.slots(json(run.out()).required("incompleteSlots")) : SlotSet.ALL;
         }
+        boolean succeeded = run.code() == 0;
         if (succeeded) {
             JsonNode result = json(run.out());
             ledger.lost(result.required("epoch").asLong(), result.required("completeUpTo").asLong(), incomplete);
@@ -97,10 +96,6 @@ final class Procedures {
         Simulation.count("a take-over with a loss", succeeded);
         Simulation.count("a take-over with incomplete slots", succeeded && !incomplete.isEmpty());
         return succeeded;
-    }
-
-    private static SlotSet incompleteSlots(JsonNode facts) {
-        return SavedSurplus.slots(facts.required("incompleteSlots"));
     }
 
     /** Whether the site that is not active has been given up, and no {@code rejoin} has succeeded since. */
@@ -146,7 +141,7 @@ final class Procedures {
             Site standby = roles.standby();
             status = json(Damage.tell(standby, standby.servers().getFirst(), "CLUSTER", "FOLLOW", "STATUS"));
             if (needsRejoin()) {
-                poll += rejoin(Meanwhile.NOTHING) ? 0 : POLLS_MAX / 4;
+                poll += !hasHeard(standby) || rejoin(Meanwhile.NOTHING) ? 0 : POLLS_MAX / 4;
             } else if (status.findValues("held").stream().anyMatch(JsonNode::asBoolean)) {
                 copyAgain(status);
             } else if (status.path("pair").path("completeUpTo").asLong() > begunMs && follows(status) && isAll(standby, "standby")
@@ -162,6 +157,11 @@ final class Procedures {
     private static boolean follows(JsonNode status) {
         return status.findValuesAsText("phase").stream().allMatch("following"::equals)
                 && status.findValues("incomplete").stream().noneMatch(JsonNode::asBoolean);
+    }
+
+    /** Whether all nodes of a site know the latest epoch. */
+    boolean hasHeard(Site site) {
+        return pairs(site).stream().allMatch(pair -> pair.path("epoch").asLong() == roles.epoch());
     }
 
     private boolean isAll(Site site, String state) {

@@ -80,6 +80,7 @@ class SitesStepsTest extends PairPlay {
                 if (procedures.needsRejoin()) {
                     damage.repair();
                     roles.standby().awaitWhole();
+                    soon(() -> assertThat(procedures.hasHeard(roles.standby())).isTrue());
                     procedures.rejoin(faults);
                 } else {
                     suffer(step);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("system")
 class SitesSweepTest extends PairPlay {
 
-    private static final int TICK_MS = 40;
+    private static final int DELAY_MS = 40;
     private static final int TICKS_MAX = 20;
     /** The way back and a new copy begin after the command has ended. */
     private static final int AFTERMATH_MS = 1500;
@@ -52,6 +52,8 @@ class SitesSweepTest extends PairPlay {
                     new Outage(BRIEF_MS, new Fault(Kind.CUT, true, 0), new Fault(Kind.RESET, true, 0)),
                     new Outage(BRIEF_MS, BLACKOUT, new Fault(Kind.POWER_SITE, false, 0)),
                     new Outage(0, List.of()))).toList();
+
+    private int tickMs = DELAY_MS;
 
     private record Outage(int downMs, List<Fault> faults) {
 
@@ -102,6 +104,8 @@ class SitesSweepTest extends PairPlay {
     @Swept
     void takeOver() throws IOException, InterruptedException {
         split();
+        // the command mostly waits for the old site
+        tickMs = Site.NODE_TIMEOUT_MS;
         requireInRecording(procedures.takeOverLost(this::interrupt));
         finish();
     }
@@ -111,6 +115,7 @@ class SitesSweepTest extends PairPlay {
         split();
         assertThat(procedures.takeOverLost(Meanwhile.NOTHING)).isTrue();
         line.heal();
+        soon(() -> assertThat(procedures.hasHeard(eu)).isTrue());
         damage.aim();
         requireInRecording(procedures.rejoin(this::interrupt));
         finish();
@@ -137,7 +142,7 @@ class SitesSweepTest extends PairPlay {
         }
         clock.run(() -> Thread.startVirtualThread(() -> {
             for (int tick = 0; !command.isDone(); tick++) {
-                Pause.ms(TICK_MS);
+                Pause.ms(tickMs);
                 if (tick < TICKS_MAX) {
                     Simulation.note("tick");
                 }
