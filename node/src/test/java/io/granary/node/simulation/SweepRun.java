@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  * Plays the recording of a {@link Swept} test, and then its cases.
  *
  * <ul>
- *   <li>{@code -Dgranary.sample} is any text that chooses the sample, or {@code all}. The default is the name of the commit.
+ *   <li>{@code -Dgranary.sample} is any text that chooses the sample, or {@code all}. The default is {@link Swept#sample}.
  *   <li>{@code -Dgranary.part=2/8} plays the second of eight parts of all cases.
  *   <li>{@code -Dgranary.case} plays all cases whose names match. A star stands for any text.
  * </ul>
@@ -24,8 +24,9 @@ final class SweepRun extends SimulatedRun {
     private static final String ALL = "all";
     private static final String CASE = System.getProperty("granary.case");
     private static final String PART = System.getProperty("granary.part");
-    private static final String SAMPLE = System.getProperty("granary.sample",
-            Tier.current() == Tier.SOAK || CASE != null || PART != null ? ALL : Build.COMMIT + "-" + Tier.current());
+    /** Empty if the test or the commit chooses. */
+    private static final String SAMPLE =
+            System.getProperty("granary.sample", Tier.current() == Tier.SOAK || CASE != null || PART != null ? ALL : "");
     /** Outside the tier verify, a sample is so many times larger. */
     private static final int SYSTEM_FACTOR = 6;
 
@@ -33,14 +34,16 @@ final class SweepRun extends SimulatedRun {
 
     @Override
     List<String> playAll(Class<?> type, Method method) {
-        int size = method.getAnnotation(Swept.class).cases() * (Tier.current() == Tier.VERIFY ? 1 : SYSTEM_FACTOR);
+        Swept swept = method.getAnnotation(Swept.class);
+        String sample = !SAMPLE.isEmpty() ? SAMPLE : !swept.sample().isEmpty() ? swept.sample() : Build.COMMIT + "-" + Tier.current();
+        int size = swept.cases() * (Tier.current() == Tier.VERIFY ? 1 : SYSTEM_FACTOR);
         List<String> problems = new ArrayList<>();
         for (long seed : Seeds.of(1, 1)) {
             Play recording = new Play(type.getName(), method.getName(), seed, null, null);
             Outcome outcome = playAndReport(recording, problems);
             if (outcome.failure() == null) {
-                List<String> cases = choose(outcome.cases(), size);
-                System.out.printf("%s: %d of %d cases, -Dgranary.sample=%s%n", recording, cases.size(), outcome.cases().size(), SAMPLE);
+                List<String> cases = choose(outcome.cases(), sample, size);
+                System.out.printf("%s: %d of %d cases, -Dgranary.sample=%s%n", recording, cases.size(), outcome.cases().size(), sample);
                 if (cases.isEmpty()) {
                     problems.add(recording + " has no such case. Its cases are:\n" + String.join("\n", outcome.cases()));
                 }
@@ -62,12 +65,12 @@ final class SweepRun extends SimulatedRun {
     }
 
     /** A smaller sample is the beginning of a larger one. The parts have the same mixture of cases, so they take equally long. */
-    private static List<String> choose(List<String> all, int sampleSize) {
+    private static List<String> choose(List<String> all, String sample, int sampleSize) {
         List<String> cases = new ArrayList<>(all);
         if (CASE != null) {
             cases.removeIf(name -> !name.matches("\\Q" + CASE.replace("*", "\\E.*\\Q") + "\\E"));
         }
-        Collections.shuffle(cases, new Random(SAMPLE.hashCode()));
+        Collections.shuffle(cases, new Random(sample.hashCode()));
         String[] part = (PART == null ? "1/1" : PART).split("/", 2);
         int index = Integer.parseInt(part[0]) - 1;
         int parts = Integer.parseInt(part[1]);

@@ -24,4 +24,7 @@ public @interface Swept {
 
     /** The size of the sample in the tier verify. */
     int cases() default 1;
+
+    /** A text that chooses the same sample for each commit. Without it, the commit chooses. */
+    String sample() default "";
 }

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("system")
 class SitesSweepTest extends PairPlay {
 
+    private static final String SAMPLE = "sites";
     private static final int DELAY_MS = 40;
     private static final int TICKS_MAX = 20;
     /** The way back and a new copy begin after the command has ended. */
@@ -80,7 +81,7 @@ class SitesSweepTest extends PairPlay {
         Pause.ms(SURPLUS_MS);
     }
 
-    @Swept
+    @Swept(sample = SAMPLE)
     void plannedSwitch() throws IOException, InterruptedException {
         begin();
         requireInRecording(procedures.switchSites(this::interrupt));
@@ -88,7 +89,7 @@ class SitesSweepTest extends PairPlay {
     }
 
     /** The old site fails in the middle of a switch, and does not return in time. */
-    @Swept
+    @Swept(sample = SAMPLE)
     void lossDuringSwitch() throws IOException, InterruptedException {
         begin();
         procedures.switchSites(command -> moments(command).awaitCase(List.of(BLACKOUT)).ifPresent(damage::strike));
@@ -101,7 +102,7 @@ class SitesSweepTest extends PairPlay {
         finish();
     }
 
-    @Swept
+    @Swept(sample = SAMPLE)
     void takeOver() throws IOException, InterruptedException {
         split();
         // the command mostly waits for the old site
@@ -110,7 +111,7 @@ class SitesSweepTest extends PairPlay {
         finish();
     }
 
-    @Swept
+    @Swept(sample = SAMPLE)
     void rejoin() throws IOException, InterruptedException {
         split();
         assertThat(procedures.takeOverLost(Meanwhile.NOTHING)).isTrue();
