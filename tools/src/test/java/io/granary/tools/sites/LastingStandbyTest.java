@@ -58,6 +58,11 @@ class LastingStandbyTest extends TwoSites {
         return new Random(length).ints(length, 'a', 'z').mapToObj(Character::toString).collect(Collectors.joining());
     }
 
+    private void drainLastShard() {
+        SimulatedServer last = eu.owner(Slot.COUNT - 1);
+        granary("rebalance", eu.address(), "--weight", eu.id(last) + "=0", "--yes");
+    }
+
     private void restartOneByOne(Site site) {
         for (SimulatedServer server : site.servers()) {
             if (site.myself(server).isPrimary()) {
@@ -181,6 +186,45 @@ class LastingStandbyTest extends TwoSites {
         Pause.ms(4000);
         assertThat(us.ask("GET", MOVING)).isEqualTo("only copy");
 
+        granary("following", us.address(), "--copy-again", "--yes");
+        awaitEqual();
+    }
+
+    @Simulated
+    void aSlotKeepsItsKeysIfItsPrimaryLosesThemAndItMovesDuringACut() {
+        start(new Shape(2, 0), List.of("--save", ""), new Shape(1, 1), List.of());
+        eu.ask("SET", MOVING, "only copy");
+        pair();
+        line.cut();
+        eu.runner().kill(false);
+        eu.start();
+        eu.awaitWhole();
+        eu.moveSlot(MOVING_SLOT, eu.owner(Slot.COUNT - 1));
+        us.failOver(us.replicasOf(us.runner()).getFirst());
+
+        line.heal();
+        soon(() -> assertThat(us.ask(us.runner(), "INFO", "following")).contains("may have lost its data"));
+        Pause.ms(4000);
+        assertThat(us.ask("GET", MOVING)).isEqualTo("only copy");
+
+        granary("following", us.address(), "--copy-again", "--yes");
+        awaitEqual();
+    }
+
+    @Simulated
+    void aShardThatGivesAwayAllItsSlotsHoldsItsLinkOnlyAfterACut() {
+        start(new Shape(3, 0), new Shape(1, 0));
+        pair();
+        drainLastShard();
+        write();
+        awaitEqual();
+
+        line.cut();
+        Pause.ms(11_000);
+        drainLastShard();
+        line.heal();
+        write();
+        soon(() -> assertThat(us.ask(us.runner(), "INFO", "following")).contains("may have lost its data"));
         granary("following", us.address(), "--copy-again", "--yes");
         awaitEqual();
     }

@@ -120,7 +120,9 @@ final class Intake implements AutoCloseable {
     private void receive() throws IOException {
         Copy known = copy;
         boolean continues = known != null && known.isContinuable();
+        long soughtNanos = services.clock().nanos();
         Primary primary = servers.find(continues && known != null ? known.id() : null, lineage::accepts);
+        lineage.saw(primary, soughtNanos);
         lineage.require(primary);
         try (ByteConnection upstream = services.nodes().openBytes(primary.server().address(), plan.tls())) {
             greeted = false;
@@ -253,6 +255,7 @@ final class Intake implements AutoCloseable {
         Primary primary = servers.poll();
         if (primary != null) {
             reserve.told(primary, askedNanos);
+            lineage.saw(primary, askedNanos);
             if (present != null) {
                 present.earlierRunnersEnded(primary.end());
                 lag.told(primary.end(), askedNanos);

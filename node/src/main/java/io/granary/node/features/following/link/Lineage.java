@@ -6,6 +6,7 @@ import io.granary.node.features.following.link.UpstreamServers.Primary;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,10 @@ final class Lineage {
     /** The replication ID of the primary because of which the link is held; empty if it is not held. */
     @GuardedBy("this")
     private String refusedId = "";
+
+    /** When an accepted primary was last asked. */
+    @GuardedBy("this")
+    private OptionalLong seenNanos = OptionalLong.empty();
 
     /** Takes what an earlier runner has stored. A runner of 0.2.0 stores only its checkpoint. */
     synchronized void inherit(State state) {
@@ -105,6 +110,18 @@ final class Lineage {
     /** Whether the link may take its data from a primary. */
     synchronized boolean accepts(Primary primary) {
         return isEmpty() || isAdmitted(primary) || primary.endOf(id()) >= floor;
+    }
+
+    /** A primary has answered a question from this time. */
+    synchronized void saw(Primary primary, long askedNanos) {
+        if (accepts(primary)) {
+            seenNanos = OptionalLong.of(askedNanos);
+        }
+    }
+
+    /** Whether a primary had the history at a time, or later. */
+    synchronized boolean wasSeenSince(long nanos) {
+        return seenNanos.isPresent() && seenNanos.getAsLong() - nanos >= 0;
     }
 
     @GuardedBy("this")

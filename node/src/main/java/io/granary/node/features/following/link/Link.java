@@ -339,6 +339,11 @@ final class Link implements AutoCloseable {
         lost = shards.includes(shard);
     }
 
+    /** As {@link Lineage#wasSeenSince}. */
+    boolean sawHistorySince(long nanos) {
+        return lineage.wasSeenSince(nanos);
+    }
+
     /** As {@link Lineage#release}. */
     boolean copyAgain() {
         return lineage.release();

@@ -67,10 +67,9 @@ final class LostShards {
         return !left.isEmpty() && !hasOwner(shard, left, now);
     }
 
-    /** Whether the shard still owns some slots. An owner at one of its addresses gets its link, whose lineage decides. */
-    private static boolean hasOwner(UpstreamShard shard, SlotSet slots, Members now) {
-        return now.shards().stream().anyMatch(
-                owner -> (owner.id().equals(shard.id()) || shard.servers().contains(owner.primary())) && slots.minus(owner.slots()).isEmpty());
+    /** Whether the shard still owns some slots. */
+    static boolean hasOwner(UpstreamShard shard, SlotSet slots, Members now) {
+        return now.shards().stream().anyMatch(owner -> shard.isContinuedBy(owner) && slots.minus(owner.slots()).isEmpty());
     }
 
     /** Notes what the link of a shard has found out about its primary. */

@@ -4,6 +4,7 @@ import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.Site;
 import io.granary.node.features.following.link.StoredLink.State;
 import io.granary.node.features.following.link.UpstreamServers.Server;
+import io.granary.node.features.following.link.UpstreamTopology.Members;
 import io.granary.persistence.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,6 +52,7 @@ public final class Runner implements AutoCloseable {
     private @Nullable FollowPlan followed;
     private ShardLinks shardLinks = new ShardLinks(Map.of());
     private volatile LostShards lostShards = new LostShards(List.of(), "");
+    private final Departures departures = new Departures();
     private @Nullable CopyNumbers copyNumbers;
     /** What this runner has stored about the whole upstream: its servers, its shards in place of the slots, and the emptied ones in place of the last steps. */
     private @Nullable State upstreamStored;
@@ -146,7 +148,11 @@ public final class Runner implements AutoCloseable {
             topology = present;
             followed = latest;
         }
-        Map<String, UpstreamShard> shards = shardLinks.assign(lostShards.next(present.members()));
+        Members members = present.members();
+        // a new runner begins with the links of the earlier one
+        boolean waits = latest.isOfPair() && (links.isEmpty() ? !members.shards().isEmpty() && !lostShards.followed().isEmpty()
+                : !departures.allow(members, services.clock().nanos(), links.values(), lostShards));
+        Map<String, UpstreamShard> shards = shardLinks.assign(waits ? lostShards.followed() : lostShards.next(members));
         keepOnly(shards.keySet());
         for (Map.Entry<String, UpstreamShard> each : shards.entrySet()) {
             Link known = links.get(each.getKey());

@@ -34,6 +34,11 @@ record UpstreamShard(String id, SlotSet slots, List<Server> servers) {
                 .map(parts -> new UpstreamShard(parts[0], SlotSet.parse(parts[1]), Server.parse(parts[2]))).toList();
     }
 
+    /** Whether an owner gets the link of this shard. For an owner at one of its addresses, the lineage of the link decides. */
+    boolean isContinuedBy(UpstreamShard owner) {
+        return owner.id.equals(id) || servers.contains(owner.primary());
+    }
+
     /** Whether the upstream is a cluster. */
     boolean isPart() {
         return !id.isEmpty();
