@@ -35,6 +35,7 @@ final class Procedures {
     private static final String TIMEOUT_SECONDS = "6";
     private static final int POLL_MS = 250;
     private static final int POLLS_MAX = 360;
+    private static final int SWITCH_POLLS_MAX = 40;
 
     private final Roles roles;
     private final Ledger ledger;
@@ -108,7 +109,7 @@ final class Procedures {
         Site site = roles.standby();
         Path surplus = folder.resolve("surplus-" + roles.epoch());
         Run run = run(site, meanwhile, "rejoin", "--surplus", surplus.toString());
-        if (run.code() == 0) {
+        if (run.code() == 0 && needsRejoin()) {
             surpluses.put(roles.epoch(), new SavedSurplus(surplus, json(run.out()).required("gaps"), damage.keepsAllWrites(site)));
         }
         return run.code() == 0;
@@ -129,7 +130,7 @@ final class Procedures {
         }
     }
 
-    /** Repairs all damage, and does what the pair needs until the standby has all earlier writes. A planned switch needs nothing. */
+    /** Repairs all damage, and does what the pair needs until the standby has all earlier writes. A switch of durable sites needs nothing. */
     void settle() {
         damage.repair();
         long begunMs = System.currentTimeMillis();
@@ -140,7 +141,9 @@ final class Procedures {
             observe();
             Site standby = roles.standby();
             status = json(Damage.tell(standby, standby.servers().getFirst(), "CLUSTER", "FOLLOW", "STATUS"));
-            if (needsRejoin()) {
+            // a site that has lost its last writes after a switch may have lost its record of the switch too
+            boolean stuck = poll > SWITCH_POLLS_MAX && ledger.hasOwnLoss() && isAll(standby, "closed");
+            if (needsRejoin() || stuck) {
                 poll += !hasHeard(standby) || rejoin(Meanwhile.NOTHING) ? 0 : POLLS_MAX / 4;
             } else if (status.findValues("held").stream().anyMatch(JsonNode::asBoolean)) {
                 copyAgain(status);
