@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Plays {@code second-region.md} with real nodes, TLS and passwords, over the line of {@link Regions}. Europe has two primaries, America has
- * one. The reader of the page works in America.
+ * one. The reader of the page works in America, and in Europe after its return.
  */
 @Tag("system")
 @EnabledOnOs(OS.LINUX)
@@ -56,6 +56,7 @@ final class SecondRegionTest {
     private Path folder;
 
     private final Regions regions = new Regions();
+    private Region reader = Region.US;
     private Shell shell;
 
     @BeforeEach
@@ -76,7 +77,7 @@ final class SecondRegionTest {
         regions.create();
         startBothSites();
         for (Story.Step step : Story.of(List.of(REPOSITORY.resolve("docs/operating/second-region.md"))).getFirst().steps()) {
-            shell.enter(regions.entrance(Region.US));
+            shell.enter(regions.entrance(reader));
             switch (step) {
                 case Story.WriteFile file -> shell.write(file.path(), file.content());
                 case Story.Run run -> PrintedOutput.require(shell, run);
@@ -150,6 +151,7 @@ final class SecondRegionTest {
                 assertThat(run(Region.EU, cli(Region.EU, 7001, "SET order:3 refused"))).startsWith("CLUSTERDOWN This site");
                 regions.repair();
                 EUROPE.forEach(port -> awaitReply(Region.EU, port, "INFO following", reply -> reply.contains("site_state:closed")));
+                reader = Region.EU;
             }
             default -> throw new AssertionError("this test cannot cause " + event);
         }
