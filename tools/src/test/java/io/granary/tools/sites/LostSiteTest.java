@@ -100,6 +100,20 @@ class LostSiteTest extends TwoSites {
         assertThat(eu.contents()).isEqualTo(sent);
     }
 
+    /** The runner has begun to connect as a standby, and reaches the old site after the take-over. */
+    @Simulated
+    void aQuestionFromBeforeTheTakeOverConfirmsNoNodeThatHasRestarted() {
+        pair(new Shape(1, 0), new Shape(1, 0), "--appendonly", "yes");
+        awaitComplete();
+        eu.losePower();
+        line.delayMs(200);
+        Pause.ms(3000);
+        granary("take-over", us.address(), "--lost", "--yes");
+        eu.start();
+        soon(() -> assertThat(eu.ask("SET", "late", "1")).startsWith("READONLY This site is closed"));
+        assertThat(eu.ask("EXISTS", "late")).isEqualTo("0");
+    }
+
     @Simulated
     void theOperatorLearnsThatAPartOfTheOtherSiteAcceptsWrites() {
         pair(new Shape(3, 0), new Shape(1, 0), "--cluster-require-full-coverage", "no");

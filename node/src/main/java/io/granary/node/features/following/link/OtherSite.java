@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Connections to the nodes of the other site. They stay open, because a new one with TLS and a login takes four round trips. */
@@ -38,10 +39,15 @@ final class OtherSite implements AutoCloseable {
 
     /** Sends a request to a node, and returns the text of its reply. From any thread that may wait. */
     String order(Server server, String... words) throws IOException {
+        return order(server, () -> words);
+    }
+
+    /** The same with a request that is made when the connection is open. So it reaches no process that has started later. */
+    String order(Server server, Supplier<String[]> request) throws IOException {
         NodeConnection kept = idle.remove(server);
         NodeConnection connection = kept != null && kept.isOpen() ? kept : SiteReport.open(server, pair, services);
         try {
-            String answer = connection.order(ANSWER_MS, words);
+            String answer = connection.order(ANSWER_MS, request.get());
             if (idle.putIfAbsent(server, connection) != null || closed) {
                 connection.close();
             }

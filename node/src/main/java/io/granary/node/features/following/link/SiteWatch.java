@@ -162,16 +162,13 @@ final class SiteWatch implements AutoCloseable {
         List<Server> servers = servers(site);
         present.keepOnly(servers);
         failed.retainAll(servers);
-        // a runner that is cut off from its site, or has just returned, may not know that the site has taken over
-        String[] question = !site.isActive() && services.awaitLease() && following.shared().isKnownToAll()
-                ? new String[] {"CLUSTER", "FOLLOW", "SITE", site.pair().id(), Long.toString(site.epoch())} : new String[] {"CLUSTER", "FOLLOW", "SITE"};
         long askedMs = services.clock().unixMs();
         List<SiteReport> reports = new CopyOnWriteArrayList<>();
         List<Thread> awaited = new ArrayList<>();
         for (Server server : servers) {
             boolean awaits = !failed.contains(server);
             if (asked.add(server)) {
-                Thread asking = Thread.startVirtualThread(() -> ask(site, present, server, question, reports));
+                Thread asking = Thread.startVirtualThread(() -> ask(site, present, server, reports));
                 if (awaits) {
                     awaited.add(asking);
                 }
@@ -181,9 +178,19 @@ final class SiteWatch implements AutoCloseable {
         return round(askedMs, reports);
     }
 
-    private void ask(Site site, OtherSite present, Server server, String[] question, List<SiteReport> reports) {
+    /** Confirms the epoch of the other site, unless this one may have taken over. */
+    private String[] question() {
+        // a runner that is cut off from its site, or has just returned, may not know that the site has taken over
+        Site before = following.site();
+        boolean informed = before != null && !before.isActive() && services.awaitLease() && following.shared().isKnownToAll();
+        Site site = following.site();
+        return informed && site != null && !site.isActive()
+                ? new String[] {"CLUSTER", "FOLLOW", "SITE", site.pair().id(), Long.toString(site.epoch())} : new String[] {"CLUSTER", "FOLLOW", "SITE"};
+    }
+
+    private void ask(Site site, OtherSite present, Server server, List<SiteReport> reports) {
         try {
-            SiteReport report = SiteReport.parse(server, present.order(server, question));
+            SiteReport report = SiteReport.parse(server, present.order(server, this::question));
             boolean lacksEpoch = report.epoch() < site.epoch() || report.epoch() == site.epoch() && report.loss() == null && site.loss() != null;
             if (report.isOf(site) && site.isActive() && lacksEpoch) {
                 present.order(server, PlanChanges.epochRequest(site.pair().id(), site.epoch(), site.loss()));
