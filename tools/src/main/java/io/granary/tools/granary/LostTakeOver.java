@@ -53,6 +53,10 @@ final class LostTakeOver {
                     ? "To make this site its standby: " + PairReport.rejoin(options, node, pair.epoch())
                     : "To swap the roles without a loss: " + options.suggestion("take-over", node)));
         }
+        if (pair.isClosed() && !incomplete) {
+            throw new ClusterUnhealthy("this site is closed, so it cannot check whether a restart has lost keys. To take over with the keys that it has, run "
+                    + options.suggestion("take-over", node, "--lost", "--incomplete"));
+        }
         if (!slots(found).isEmpty() && !incomplete) {
             throw new ClusterUnhealthy("slots " + slots(found) + " may lack keys. "
                     + (found.path("applying").asBoolean() ? "This site still loads a copy that has arrived, so try again soon. " : "")
@@ -83,7 +87,7 @@ final class LostTakeOver {
         screen.print(facts);
         long completeMs = result.path("completeUpTo").asLong();
         screen.say(screen.good("This site has taken over from " + pair.other()) + (completeMs == 0 ? "" : ": complete up to " + PairState.time(completeMs))
-                + (slots(result).isEmpty() ? "" : ", except for slots " + slots(result)));
+                + (slots(result).isEmpty() || pair.isClosed() ? "" : ", except for slots " + slots(result)));
         screen.say("Give your applications the address of this site now. When the other one is back: "
                 + PairReport.rejoin(options, pair.other(), result.path("epoch").asLong()));
     }

@@ -87,7 +87,10 @@ final class PairOperator {
         Stream<String> words = Stream.of(command.split(" ")).map(word -> word.startsWith("surplus-") ? folder.resolve(word).toString() : word);
         Run run = here.granary(Stream.concat(words, Stream.of("--timeout", "10")).toArray(String[]::new));
         commands.add(run);
-        if (run.code() == 0 && command.contains("--lost")) {
+        Matcher next = Operator.COMMAND.matcher(run.err());
+        if (run.err().contains("is closed, so it cannot check") && !command.contains("--incomplete") && next.find()) {
+            type(next.group(1), here, other);
+        } else if (run.code() == 0 && command.contains("--lost")) {
             tookOver.add(here);
             tookOver.remove(other);
         }

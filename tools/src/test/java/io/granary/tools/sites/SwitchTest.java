@@ -134,7 +134,13 @@ class SwitchTest extends TwoSites {
         Site left = losesOldSite ? us : eu;
         assertThat(left.ask("SET", "key:0", 0)).startsWith("READONLY");
 
-        granary("take-over", left.address(), "--lost");
+        if (losesOldSite) {
+            granary("take-over", us.address(), "--lost");
+        } else {
+            // the old site may have restarted without its keys since it was closed
+            assertThat(eu.granary("take-over", eu.address(), "--lost").err()).contains("is closed, so it cannot check", "--incomplete");
+            granary("take-over", eu.address(), "--lost", "--incomplete");
+        }
         assertThat(left.contents()).isEqualTo(keys);
         assertThat(left.ask("SET", "key:0", 0)).isEqualTo("OK");
     }

@@ -76,11 +76,14 @@ final class Procedures {
         incomplete = SlotSet.EMPTY;
         Run run = run(site, meanwhile, "take-over", "--lost");
         if (run.err().contains("--incomplete")) {
-            if (roles.hasIntactCopy(site) && !ledger.hasOwnLoss()) {
+            boolean undisturbed = roles.hasIntactCopy(site) && !ledger.hasOwnLoss();
+            if (undisturbed && !run.err().contains("is closed, so it cannot check")) {
                 fail("An undisturbed standby is incomplete: %s", run.err());
             }
             run = run(site, Meanwhile.NOTHING, "take-over", "--lost", "--incomplete");
-            incomplete = run.code() == 0 ? SavedSurplus.slots(json(run.out()).required("incompleteSlots")) : SlotSet.ALL;
+            if (!undisturbed) {
+                incomplete = run.code() == 0 ? SavedSurplus.slots(json(run.out()).required("incompleteSlots")) : SlotSet.ALL;
+            }
         }
         boolean succeeded = run.code() == 0;
         if (succeeded) {

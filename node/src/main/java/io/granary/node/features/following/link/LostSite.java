@@ -101,7 +101,7 @@ final class LostSite {
         if (!applied && !onlyChecks && !mayBeIncomplete) {
             throw new IOException("This site still applies what it has received");
         }
-        Holdings holdings = holdings(site, plan, runner.links(), false);
+        Holdings holdings = holdings(plan, runner.links(), false);
         if (!onlyChecks) {
             requireComplete(holdings, mayBeIncomplete);
             holdings = runner.withoutLinks(ended -> enter(site, plan, epoch, ended, mayBeIncomplete));
@@ -139,7 +139,7 @@ final class LostSite {
         if (plan != null) {
             runner.completeness().advance(plan, ended);
         }
-        Holdings holdings = holdings(site, plan, ended, true);
+        Holdings holdings = holdings(plan, ended, true);
         requireComplete(holdings, mayBeIncomplete);
         if (!Objects.equals(plan, following.inForce()) || !following.requireSite().isIn(site.pair().id(), site.epoch())) {
             throw new IOException("The state of this site has changed meanwhile");
@@ -180,10 +180,10 @@ final class LostSite {
         return applied == null ? -1 : applied.checkpoint().place().offset();
     }
 
-    /** @param plan null at a closed site, which has its own keys, and none of the other site's changes */
-    private Holdings holdings(Site site, @Nullable FollowPlan plan, Collection<Link> links, boolean isFinal) throws IOException {
+    /** @param plan null at a closed site, which has no markers that tell whether it has lost keys since it was closed */
+    private Holdings holdings(@Nullable FollowPlan plan, Collection<Link> links, boolean isFinal) throws IOException {
         if (plan == null) {
-            return new Holdings(new Loss(0, List.of()), site.epoch() == 0 ? SlotSet.ALL : SlotSet.EMPTY);
+            return new Holdings(new Loss(0, List.of()), SlotSet.ALL);
         }
         // the checkpoints first: the markers can only be ahead of them
         State complete = runner.completeness().stored(plan);
