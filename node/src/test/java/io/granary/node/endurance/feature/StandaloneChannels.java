@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** A subscriber at the standalone port misses no message until its connection ends, also if it goes on at the next owner. */
 final class StandaloneChannels extends StandaloneFeature {
@@ -23,6 +26,8 @@ final class StandaloneChannels extends StandaloneFeature {
 
     private final Progress messages = new Progress("the messages");
     private final List<Subscriber> subscribers = new ArrayList<>();
+    /** The numbers without an answer. Such a message may still be on its way when the publisher has gone on with another connection. */
+    private final Set<Long> unanswered = ConcurrentHashMap.newKeySet();
     private ClusterClient connected;
     /** How many connections the publisher has had. An unplanned change may take subscribers and publishers to different owners. */
     private int connections;
@@ -46,10 +51,13 @@ final class StandaloneChannels extends StandaloneFeature {
             connections = connections + 1;
             connected = client;
         }
-        Frame reply = ask(client, 0, "PUBLISH", CHANNEL, connections + " " + messages.next());
+        long number = messages.next();
+        unanswered.add(number);
+        Frame reply = ask(client, 0, "PUBLISH", CHANNEL, connections + " " + number);
         if (reply.isError()) {
             throw new IOException(reply.text());
         }
+        unanswered.remove(number);
         messages.confirm();
     }
 
@@ -71,6 +79,7 @@ final class StandaloneChannels extends StandaloneFeature {
 
     private final class Subscriber implements Worker {
 
+        private final Set<Long> takenUnanswered = new HashSet<>();
         private Connection connection;
         private long latest;
         /** The next message of this connection of the publisher has no greater number. */
@@ -100,6 +109,9 @@ final class StandaloneChannels extends StandaloneFeature {
         private void take(String[] message) {
             int from = Integer.parseInt(message[0]);
             long number = Long.parseLong(message[1]);
+            if (unanswered.contains(number) && takenUnanswered.add(number) && from < publisher) {
+                return;
+            }
             assertThat(number).isGreaterThan(latest);
             if (from == publisher) {
                 assertThat(number).as("the message after %d", latest).isLessThanOrEqualTo(next);
