@@ -2,8 +2,8 @@
 
   long-line.py DEVICE DEVICE DELAY_MS BYTES_PER_SECOND
 
-It prints a line when the devices exist. Each line on its standard input cuts the line or repairs it, and is confirmed with a line. It ends
-with its input. Not every kernel has netem, which would do the same.
+It prints a line when the devices exist. The line is cut at first, because a device that is not up yet refuses packets. Each line on its
+standard input cuts the line or repairs it, and is confirmed with a line. It ends with its input. Not every kernel has netem, which would do the same.
 """
 import collections
 import fcntl
@@ -31,7 +31,7 @@ def main(one, other, delay_ms, bytes_per_second):
     opposite = dict(zip(ends, reversed(ends)))
     under_way = {end: collections.deque() for end in ends}
     free_at = dict.fromkeys(ends, 0)
-    cut = False
+    cut = True
     print("ready", flush=True)
     while True:
         due = [packets[0][0] for packets in under_way.values() if packets]

@@ -49,6 +49,7 @@ final class Regions implements AutoCloseable {
         ip("-n", namespace(Region.EU), "link", "set", "US", "netns", namespace(Region.US));
         connect(Region.EU, Region.US);
         connect(Region.US, Region.EU);
+        repair();
     }
 
     private void connect(Region near, Region far) throws IOException {
