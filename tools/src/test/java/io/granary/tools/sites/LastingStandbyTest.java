@@ -7,11 +7,13 @@ import io.granary.node.endurance.feature.Pause;
 import io.granary.node.shared.SharedUsers;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.Slot;
+import io.granary.tools.cluster.InfoText;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -272,6 +274,45 @@ class LastingStandbyTest extends TwoSites {
         soon(() -> assertThat(us.ask("EXISTS", "a")).isEqualTo("1"));
         Pause.ms(1000);
         assertThat(us.ask("GET", MOVING)).isEqualTo("new");
+    }
+
+    @Simulated
+    void aLinkDoesNotWaitForASlotFromAPrimaryThatHasRestarted() {
+        start(new Shape(2, 0), new Shape(1, 0), "--appendonly", "yes", "--appendfsync", "always", "--rdbcompression", "no", "--repl-timeout", "600");
+        eu.ask("SET", MOVING, noise(200_000));
+        pair();
+        SimulatedServer second = eu.owner(Slot.COUNT - 1);
+        line.bytesPerSecond(20_000);
+        eu.moveSlot(MOVING_SLOT, second);
+        soon(() -> assertThat(eu.ask(second, "INFO", "commandstats")).contains("cmdstat_dump"));
+
+        second.kill(true);
+        line.bytesPerSecond(Long.MAX_VALUE);
+        eu.start();
+        write();
+
+        awaitEqual();
+    }
+
+    @Simulated
+    void aPrimaryThatLoadsItsFilesHoldsNoLink() {
+        start(new Shape(1, 0), new Shape(1, 0), "--key-load-delay", "300000");
+        pair();
+        write();
+        awaitEqual();
+
+        eu.ask("SAVE");
+        eu.runner().kill(false);
+        CompletableFuture<Void> started = CompletableFuture.runAsync(eu::start);
+        List<String> problems = new ArrayList<>();
+        soon(() -> {
+            problems.add(InfoText.parse(us.ask(us.runner(), "INFO", "following")).text("following_problem"));
+            assertThat(started).isCompleted();
+        });
+        write();
+        awaitEqual();
+
+        assertThat(problems).noneMatch(problem -> problem.contains("--copy-again")).anyMatch(problem -> problem.contains("loads its data"));
     }
 
     @Simulated

@@ -212,18 +212,6 @@ final class CopySteps {
 
     // ---- any thread
 
-    /** Called once a second. */
-    void tick() {
-        if (moved != null) {
-            moved.closeIfSilent();
-        }
-    }
-
-    /** As {@link MovedSlots#awaitsUpstream}. */
-    boolean awaitsUpstream() {
-        return moved != null && moved.awaitsUpstream();
-    }
-
     /** The keys of the snapshot that were sent. */
     long keys() {
         SnapshotSteps now = snapshot;

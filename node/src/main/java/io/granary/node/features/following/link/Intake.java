@@ -33,14 +33,18 @@ final class Intake implements AutoCloseable {
     private static final int NO_PORT = 0;
     private static final byte[] NEWLINE = {'\n'};
 
-    /** Begins a new copy with a snapshot. */
-    interface NewCopies {
+    /** The link, as this thread sees it. */
+    interface Listener {
+        /** The upstream has answered PSYNC. */
+        void connected();
+
+        /** Begins a new copy with a snapshot. */
         Copy begin(String id, long offset) throws IOException;
     }
 
     private final FollowPlan plan;
     private final LinkServices services;
-    private final NewCopies copies;
+    private final Listener listener;
     private final UpstreamServers servers;
     private final Lineage lineage;
     private final Folder folder;
@@ -66,14 +70,14 @@ final class Intake implements AutoCloseable {
      * @param folder where the copies are
      * @param lag learns where the log of the upstream ends
      */
-    Intake(FollowPlan plan, UpstreamServers servers, Lineage lineage, LinkServices services, Folder folder, NewCopies copies, Lag lag) {
+    Intake(FollowPlan plan, UpstreamServers servers, Lineage lineage, LinkServices services, Folder folder, Listener listener, Lag lag) {
         this.lineage = lineage;
         this.lag = lag;
         this.folder = folder;
         this.servers = servers;
         this.plan = plan;
         this.services = services;
-        this.copies = copies;
+        this.listener = listener;
         thread = Thread.ofPlatform().daemon().name("follow-intake").unstarted(this::run);
     }
 
@@ -132,11 +136,12 @@ final class Intake implements AutoCloseable {
             Step answer = greet(upstream, continues && known != null ? new Wish(known.id(), known.log().end() + 1, false)
                     : new Wish(null, -1, false));
             greeted = true;
+            listener.connected();
             try (ReadableByteChannel stream = compressed ? new Decompression(upstream) : upstream) {
                 Copy present;
                 if (answer instanceof Step.FullSync(String id, long offset)) {
                     lineage.admit(primary, id);
-                    present = copies.begin(id, offset);
+                    present = listener.begin(id, offset);
                     lag.told(offset, askedNanos);
                     receiveSnapshot(stream, present);
                 } else {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * The link of this node to one upstream. One thread receives ({@link Intake}), another brings what has arrived to the owners of the slots
  * ({@link CopySteps}), and stores how far it has come ({@link StoredLink}).
  */
-final class Link implements AutoCloseable {
+final class Link implements Intake.Listener, AutoCloseable {
 
     private static final long RETRY_MS = 200;
     private static final long REPLICAS_MS = 1000;
@@ -51,6 +51,8 @@ final class Link implements AutoCloseable {
     private final AtomicReference<@Nullable PresentCopy> present = new AtomicReference<>();
 
     private volatile UpstreamShard shard;
+    /** Belongs to the copy that the thread sends, which another one may have replaced. Null unless the upstream is a cluster. */
+    private volatile @Nullable MovedSlots moved;
     /** The slots during a take-over; otherwise null. */
     private volatile @Nullable SlotSet keptSlots;
     /** Why the stored state cannot be read or written, or null. */
@@ -85,7 +87,7 @@ final class Link implements AutoCloseable {
         folder = files.subfolder(shardName.isEmpty() ? "link" : shardName);
         target = new Target(plan, shard);
         servers = new UpstreamServers(plan, shard, services);
-        intake = new Intake(plan, servers, lineage, services, folder, this::begin, lag);
+        intake = new Intake(plan, servers, lineage, services, folder, this, lag);
         connections = new OwnerConnections(services);
         thread = Thread.ofPlatform().daemon().name("follow-steps").unstarted(() -> run(isNew));
     }
@@ -175,8 +177,17 @@ final class Link implements AutoCloseable {
         }
     }
 
-    /** Makes a new copy the present one. On the thread that receives. */
-    private Copy begin(String id, long offset) throws IOException {
+    @Override
+    public void connected() {
+        MovedSlots reading = moved;
+        if (reading != null) {
+            reading.reconnect();
+        }
+    }
+
+    /** Makes the new copy the present one. */
+    @Override
+    public Copy begin(String id, long offset) throws IOException {
         PresentCopy former = present.get();
         if (former != null) {
             former.copy().close();
@@ -199,7 +210,7 @@ final class Link implements AutoCloseable {
 
     /** Sends a copy to the owners, until it is closed. */
     private void send(Copy copy, Checkpoint first, StoredLink stored) throws InterruptedException, IOException {
-        MovedSlots moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, folder, news, services) : null;
+        moved = target.isPart() ? new MovedSlots(plan, servers, this::slots, copyNumbers, copy, folder, news, services) : null;
         try {
             Checkpoint start = first;
             if (first.place().stage() == Stage.LOG) {
@@ -281,10 +292,10 @@ final class Link implements AutoCloseable {
         lineage.sample(services.clock().nanos());
         connections.closeAbandoned();
         PresentCopy now = present.get();
-        CopySteps steps = now == null ? null : now.steps();
-        connections.closeIfSilent(now != null && now.awaitsOwners() && (steps == null || !steps.awaitsUpstream()));
-        if (steps != null) {
-            steps.tick();
+        MovedSlots reading = moved;
+        connections.closeIfSilent(now != null && now.awaitsOwners() && (reading == null || !reading.awaitsUpstream()));
+        if (reading != null) {
+            reading.closeIfSilent();
         }
         long arrivedBytes = now == null ? 0 : now.arrivedBytes();
         bytesPerSecond = Math.max(0, arrivedBytes - lastArrivedBytes);

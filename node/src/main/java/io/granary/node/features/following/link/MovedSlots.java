@@ -7,6 +7,7 @@ import io.granary.node.features.following.link.UpstreamSlots.Moment;
 import io.granary.node.features.following.link.UpstreamSlots.Question;
 import io.granary.node.features.following.link.UpstreamSlots.Value;
 import io.granary.persistence.rdb.DumpPayload;
+import io.granary.node.network.ByteConnection;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -56,7 +57,7 @@ final class MovedSlots {
     private int waits;
     private volatile @Nullable String problem;
     /** Null while no slot is read. */
-    private volatile @Nullable UpstreamSlots reading;
+    private volatile @Nullable ByteConnection reading;
     private volatile boolean awaitsUpstream;
 
     /**
@@ -111,8 +112,7 @@ final class MovedSlots {
     private boolean copy(SlotSet missing, LogSteps log, Owners owners, Progress progress)
             throws IOException, CopyFailure, InterruptedException {
         boolean copied = false;
-        try (UpstreamSlots upstream = requireNonNull(read(() -> new UpstreamSlots(servers.present(), plan, services)))) {
-            reading = upstream;
+        try (UpstreamSlots upstream = requireNonNull(read(this::connect))) {
             List<Integer> some = missing.toBitSet().stream().limit(SLOTS_AT_ONCE).boxed().toList();
             // before the slots are read: if one moves on while this link works through its log, the copy of its next owner has to win
             long copyNumber = copyNumbers.next();
@@ -132,6 +132,12 @@ final class MovedSlots {
             reading = null;
         }
         return copied;
+    }
+
+    private UpstreamSlots connect() throws IOException {
+        ByteConnection connection = services.nodes().openBytes(servers.present().address(), plan.tls());
+        reading = connection;
+        return new UpstreamSlots(connection, plan);
     }
 
     /** A step that reads from the upstream. */
@@ -229,9 +235,17 @@ final class MovedSlots {
 
     /** Ends the wait for a primary that has failed without closing its connection. From any thread. */
     void closeIfSilent() {
-        UpstreamSlots upstream = reading;
-        if (upstream != null) {
-            upstream.closeIfSilent(TimeUnit.SECONDS.toMillis(services.configuration().number("repl-timeout").value()));
+        ByteConnection open = reading;
+        if (open != null && open.silentMs() > TimeUnit.SECONDS.toMillis(services.configuration().number("repl-timeout").value())) {
+            open.close();
+        }
+    }
+
+    /** The log comes over a new connection, so the primary may have restarted or failed over. The slots are read again. From any thread. */
+    void reconnect() {
+        ByteConnection open = reading;
+        if (open != null) {
+            open.close();
         }
     }
 }

@@ -187,7 +187,11 @@ final class UpstreamServers implements AutoCloseable {
                 continue;
             }
             try {
-                Map<String, String> facts = plan.isOfPair() ? askOfPair(server) : ask(server, "replication");
+                Map<String, String> facts = plan.isOfPair() ? askOfPair(server) : ask(server, "default");
+                if (isLoading(facts)) {
+                    reasons.add(server + " loads its data");
+                    continue;
+                }
                 Server primary = Server.of(facts.get("master_host"), facts.get("master_port"));
                 if (!"master".equals(facts.get("role"))) {
                     reasons.add(server + " is a replica");
@@ -218,7 +222,8 @@ final class UpstreamServers implements AutoCloseable {
         Server server = present();
         shuttingDown = false;
         try {
-            Map<String, String> facts = otherSite == null ? pollServer(server) : facts(otherSite.order(server, "INFO", "server", "replication"));
+            Map<String, String> facts = otherSite == null ? pollServer(server)
+                    : facts(otherSite.order(server, "INFO", "server", "persistence", "replication"));
             if (isPrimary(facts)) {
                 shuttingDown = facts.containsKey("shutdown_in_milliseconds");
                 return remember(new Primary(server, facts));
@@ -241,7 +246,12 @@ final class UpstreamServers implements AutoCloseable {
     }
 
     private static boolean isPrimary(Map<String, String> facts) {
-        return "master".equals(facts.get("role")) && facts.containsKey("master_repl_offset");
+        return "master".equals(facts.get("role")) && facts.containsKey("master_repl_offset") && !isLoading(facts);
+    }
+
+    /** Such a server does not know its replication ID and its offset yet. */
+    private static boolean isLoading(Map<String, String> facts) {
+        return "1".equals(facts.get("loading"));
     }
 
     /** Whether the last poll has found that the primary waits for its replicas before it ends. */
@@ -261,7 +271,7 @@ final class UpstreamServers implements AutoCloseable {
 
     private Map<String, String> askOfPair(Server server) throws IOException {
         try (NodeConnection connection = open(server, plan, services)) {
-            Map<String, String> facts = facts(connection.order(ANSWER_MS, "INFO", "replication", "following"));
+            Map<String, String> facts = facts(connection.order(ANSWER_MS, "INFO", "persistence", "replication", "following"));
             requireActiveSite(facts, services);
             return facts;
         }

@@ -1,7 +1,6 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.FollowPlan;
-import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.ByteConnection;
 import io.granary.node.network.Login;
 import io.granary.resp.Frame;
@@ -134,8 +133,9 @@ final class UpstreamSlots implements AutoCloseable {
         }
     }
 
-    UpstreamSlots(Server server, FollowPlan plan, LinkServices services) throws IOException {
-        connection = services.nodes().openBytes(server.address(), plan.tls());
+    /** @param connection a new one, which this object closes */
+    UpstreamSlots(ByteConnection connection, FollowPlan plan) throws IOException {
+        this.connection = connection;
         payload = new NativeBytes();
         hasNotes = plan.isOfPair();
         try {
@@ -381,13 +381,6 @@ final class UpstreamSlots implements AutoCloseable {
     /** Why a slot could not be read at last. */
     String reason() {
         return reason;
-    }
-
-    /** Ends the wait for an upstream that has sent nothing for so long. From any thread. */
-    void closeIfSilent(long ms) {
-        if (connection.silentMs() > ms) {
-            connection.close();
-        }
     }
 
     @Override
