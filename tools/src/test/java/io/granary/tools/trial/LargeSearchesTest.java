@@ -163,13 +163,15 @@ class LargeSearchesTest {
     void aSearchWaitsUntilAnIndexHasReadAllKeys() throws IOException, InterruptedException {
         try (RedisServer first = start(); RedisServer second = start()) {
             fill(first, second, 200_000, 2);
+            long process = Long.parseLong(first.ask("INFO", "server").text().replaceAll("(?s).*\\sprocess_id:(\\d+).*", "$1"));
             assertThat(ask(first, "FT.CREATE again PREFIX 1 doc: SCHEMA filler TEXT").text()).isEqualTo("OK");
             CompletableFuture<Frame> found = later(first, "FT.SEARCH again * LIMIT 0 0");
             await().pollInterval(Duration.ofMillis(5)).until(() -> first.ask("INFO", "clients").text().contains("blocked_clients:1"));
-            long process = Long.parseLong(first.ask("INFO", "server").text().replaceAll("(?s).*\\sprocess_id:(\\d+).*", "$1"));
+            // the node gives up its wait after 13.5 s, and the search has failed after 15 s. So the time for the signal belongs to the pause
+            long continuedNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(13_600);
             ProcessMachine.signal(process, "STOP");
             try {
-                TimeUnit.MILLISECONDS.sleep(13_600);
+                TimeUnit.NANOSECONDS.sleep(continuedNanos - System.nanoTime());
                 assertThat(found).isNotDone();
             } finally {
                 ProcessMachine.signal(process, "CONT");
