@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -10,6 +11,7 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.features.following.SlotMoves;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.resp.Frame;
+import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
 import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.EachOldServer;
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class FollowThroughFailuresTest {
 
     private static final int KEYS = 40;
+    private static final int LAST_MOVED_SLOT = 2000;
     private static final Duration LONG = Duration.ofSeconds(90);
 
     /** The name of the link, which stays when the source fails over. */
@@ -113,7 +116,11 @@ class FollowThroughFailuresTest {
     private static void moveSlots(EmbeddedCluster cluster) throws IOException {
         NodeId owner = cluster.node(1).view().owner(0).id();
         EmbeddedNode source = cluster.nodes().stream().filter(node -> node.id().equals(owner)).findFirst().orElseThrow();
-        SlotMoves.move(source, cluster.node(1), 0, 2000);
+        SlotMoves.move(source, cluster.node(1), 0, LAST_MOVED_SLOT);
+        // the source deletes the slots in the background, and KEYS shows their keys until then
+        try (Connection former = Connection.to(source.port())) {
+            await().until(() -> former.ask("KEYS", "*").items().stream().allMatch(key -> Slot.of(key.text().getBytes(UTF_8)) > LAST_MOVED_SLOT));
+        }
     }
 
     private static String offset(RedisServer server) {
