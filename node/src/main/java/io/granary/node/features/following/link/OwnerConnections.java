@@ -45,6 +45,8 @@ final class OwnerConnections {
             connection = services.nodes().openBytes(owner);
         } catch (NodeConnection.Refusal refusal) {
             throw new StepException(new StepRefusal.Later(refusal.text()));
+        } catch (IOException failure) {
+            throw new IOException("node " + owner.address() + " of this cluster: " + failure.getMessage(), failure);
         }
         open.put(connection, owner.id());
         try {

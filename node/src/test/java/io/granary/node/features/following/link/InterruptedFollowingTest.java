@@ -39,7 +39,7 @@ class InterruptedFollowingTest {
         }
     }
 
-    /** The cluster does not regard the owner as failed, and the runner waits for it in the first stage of the copy. */
+    /** The cluster does not regard the owner as failed. The runner waits for it before the copy, and later for a change. */
     @Simulated
     @Tag("soak")
     void aCopyThatWaitsForASilentOwnerSaysSo() {
@@ -49,6 +49,13 @@ class InterruptedFollowingTest {
             source.followWith(cluster);
 
             cluster.node(1).pause();
+            await().pollInterval(Duration.ofMillis(200)).untilAsserted(() -> assertThat(ask(cluster.node(0), "INFO"))
+                    .contains("following_up:0", "following_problem:node 127.0.0.1:" + cluster.node(1).port() + " of this cluster: no reply in time"));
+            cluster.node(1).resume();
+            source.awaitEqual(cluster);
+
+            cluster.node(1).pause();
+            source.ask("MSET", "a", "3", "b", "4");
             await().pollInterval(Duration.ofMillis(200)).untilAsserted(() -> assertThat(ask(cluster.node(0), "INFO"))
                     .contains("following_up:0", "following_problem:the owners of the slots confirm no changes"));
             cluster.node(1).resume();
