@@ -2,6 +2,7 @@ package io.granary.tools.sites;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.endurance.feature.Pause;
@@ -10,8 +11,10 @@ import io.granary.node.simulation.Simulation;
 import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
 import io.granary.tools.cluster.InfoText;
+import io.granary.tools.granary.Run;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 
@@ -70,6 +73,28 @@ class SwitchTest extends TwoSites {
         assertThat(eu.askStandalone(old, "LLEN", "list")).isEqualTo("2");
         assertThat(fullSyncs()).isEqualTo(fullSyncs);
         assertThat(us.ask(next, "DBSIZE")).isEqualTo("12");
+    }
+
+    @Simulated
+    void theOldSiteFollowsAlthoughTheNewOneLosesItsPowerAsItOpens() {
+        pair(new Shape(1, 0), new Shape(2, 0), "--appendonly", "yes");
+        long fullSyncs = fullSyncs();
+        SimulatedServer runner = us.runner();
+        SimulatedServer other = us.owner(Slot.COUNT - 1);
+
+        CompletableFuture<Run> command = CompletableFuture.supplyAsync(() -> us.granary("take-over", us.address(), "--timeout", "5"));
+        await().pollInterval(Duration.ofMillis(1)).until(() -> us.ask(other, "INFO", "following").contains("site_epoch:1"));
+        line.cut();
+        line.reset();
+        runner.kill(true);
+        other.kill(true);
+        us.start();
+        line.heal();
+        command.join();
+
+        soon(() -> assertThat(us.ask("SET", "key:0", "later")).isEqualTo("OK"));
+        soon(() -> assertThat(eu.ask("GET", "key:0")).isEqualTo("later"));
+        assertThat(fullSyncs()).isEqualTo(fullSyncs);
     }
 
     @Simulated

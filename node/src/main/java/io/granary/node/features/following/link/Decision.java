@@ -48,6 +48,7 @@ final class Decision {
 
     /** Lets the cluster accept writes. The decision is stored. */
     void complete(FollowPlan plan) throws IOException {
+        services.awaitStored(REPLICAS_MS);
         do {
             awaitReplicas(plan);
         } while (!end.test(plan));

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class Link implements Intake.Listener, AutoCloseable {
 
     private static final long RETRY_MS = 200;
-    private static final long REPLICAS_MS = 1000;
+    private static final long STORED_MS = 1000;
     /** Where the cluster stores which runner has received the log last. */
     private static final String RECEIVER = "-receiver";
     /** The upstream pays for each new copy, so the time between them grows. */
@@ -164,7 +164,7 @@ final class Link implements Intake.Listener, AutoCloseable {
             folder.create();
             // no step is sent before a later runner would learn of this one
             receiver.write(new State(0, runner, 0, 0, List.of()));
-            services.acknowledgements().awaitAll(REPLICAS_MS);
+            services.awaitStored(STORED_MS);
             if (state == null || !state.isContinuable()) {
                 return null;
             }

@@ -19,6 +19,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
 /**
@@ -26,15 +27,18 @@ import java.util.function.Supplier;
  *
  * @param commands makes what changes keys of this node, for one thread
  * @param acknowledgements those of the replicas of this node
+ * @param durable whether the log is on disk up to an offset, or need not be there. If not, it will be soon
  * @param history the replication log of this node
  */
 public record LinkServices(
         Supplier<ClusterView> view, Supplier<CommandTable<NodeCall>> table, Supplier<BackgroundCommands> commands,
-        Acknowledgements acknowledgements, NodeConnector nodes, Supplier<ByteBufAllocator> allocator, Configuration configuration, Clock clock, Faults faults, NodeLog log,
-        Following following, ReplicationLog history, Supplier<DispatchServices> dispatch, TravellingState travelling) {
+        Acknowledgements acknowledgements, LongPredicate durable, NodeConnector nodes, Supplier<ByteBufAllocator> allocator,
+        Configuration configuration, Clock clock, Faults faults, NodeLog log, Following following, ReplicationLog history,
+        Supplier<DispatchServices> dispatch, TravellingState travelling) {
 
     private static final int LEASE_MS = 250;
     private static final int LEASE_POLL_MS = 2;
+    private static final long DISK_POLL_NANOS = 500_000;
 
     /** Whether this node surely is a primary. A lease that rests returns after one round trip, so this waits a moment. */
     boolean awaitLease() {
@@ -45,6 +49,18 @@ public record LinkServices(
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LEASE_POLL_MS));
         }
         return false;
+    }
+
+    /** Waits until the replicas and the append-only file have all that this node has changed so far, or until the time is over. */
+    void awaitStored(long timeoutMs) {
+        long offset = history.offset();
+        long lateNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        boolean onDisk = durable.test(offset);
+        acknowledgements.awaitAll(timeoutMs);
+        while (!onDisk && clock.nanos() - lateNanos < 0 && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(DISK_POLL_NANOS);
+            onDisk = durable.test(offset);
+        }
     }
 
     /** How many databases a target has. */

@@ -20,7 +20,7 @@ import java.io.IOException;
 final class OwnerMarkers {
 
     private static final int ANSWER_MS = 5000;
-    private static final int REPLICAS_MS = 1000;
+    private static final int STORED_MS = 1000;
 
     private final LinkServices services;
 
@@ -61,7 +61,7 @@ final class OwnerMarkers {
         }
         ClusterView view = services.view().get();
         String text = SlotMarkers.text(services.dispatch().get(), view.ownedBy(view.myself()));
-        services.acknowledgements().awaitAll(REPLICAS_MS);
+        services.awaitStored(STORED_MS);
         if (!services.awaitLease()) {
             throw new IOException("it is not surely a primary");
         }

@@ -59,7 +59,7 @@ final class SiteSwitch {
     private static final long TURN_MS = 5000;
     private static final long WHOLE_ROUND_MS = 5000;
     private static final long ROUND_POLL_NANOS = 50_000_000;
-    private static final long REPLICAS_MS = 200;
+    private static final long STORED_MS = 200;
     private static final long POLL_NANOS = 500_000;
     /** The name of the switch point beside the stored links. */
     private static final String POINT = "-switch";
@@ -255,7 +255,7 @@ final class SiteSwitch {
         try (StoredLink stored = storedPoint()) {
             stored.write(new State(epoch, "", 0, 0, List.of(), point.text(), "", ""));
         }
-        services.acknowledgements().awaitAll(REPLICAS_MS);
+        services.awaitStored(STORED_MS);
         // the next runner may be in the middle of a new copy
         if (!services.awaitLease() || !runner.runs(following.plan())) {
             throw new IOException("this node is not surely the owner of slot 0");

@@ -33,8 +33,8 @@ import java.util.stream.Stream;
 final class SwitchCommand {
 
     private static final int ANSWER_MS = 3000;
-    /** A replica that misses this time may cost a new copy if it becomes the primary. */
-    private static final int REPLICAS_MS = 200;
+    /** A replica or a disk that misses this time may cost a new copy after a failure. */
+    private static final int STORED_MS = 200;
 
     private final LinkServices services;
     private final Following following;
@@ -128,7 +128,7 @@ final class SwitchCommand {
         Position end = keepLog(id, epoch);
         // the old site confirms its slots with the first bytes after the position
         services.acknowledgements().ask();
-        services.acknowledgements().awaitAll(REPLICAS_MS);
+        services.awaitStored(STORED_MS);
         return end;
     }
 

@@ -25,7 +25,7 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 final class WayBack {
 
-    private static final int REPLICAS_MS = 1000;
+    private static final int STORED_MS = 1000;
 
     private final LinkServices services;
     private final Following following;
@@ -48,7 +48,7 @@ final class WayBack {
                 SlotSet kept = SwitchCommand.askOwners(services, SwitchCommand.request(id, epoch, "KEEP", point.text())).values().stream()
                         .filter(slots -> !slots.isEmpty()).map(SlotSet::parse).reduce(SlotSet.EMPTY, SlotSet::plus);
                 storeLinks(point, kept);
-                services.acknowledgements().awaitAll(REPLICAS_MS);
+                services.awaitStored(STORED_MS);
                 following.follow(id, epoch, point.copyNumber());
             } else if (following.state() != SiteState.STANDBY) {
                 throw new IOException("this site is not closed in epoch " + epoch);
@@ -123,7 +123,7 @@ final class WayBack {
                 kept.set(slots[i], markers.keep(slots[i], point.copyNumber(), () -> isClosed(id, epoch)));
             }
         }
-        services.acknowledgements().awaitAll(REPLICAS_MS);
+        services.awaitStored(STORED_MS);
         return SlotSet.of(kept);
     }
 
