@@ -64,6 +64,8 @@ final class AofLoader implements StreamFollower, LoadProgress {
     /** Whether the current commands belong to the replication log. */
     private boolean ofLog;
     private @Nullable String historyId;
+    /** What the base file says about the history that the files continue. */
+    private String ancestors = "";
     private long offset = -1;
     /** Whether more commands can be appended to the last file. */
     private boolean resumable;
@@ -116,7 +118,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
             client.close();
         }
         log.notice(String.format(Locale.ROOT, "DB loaded from append only file: %.3f seconds", seconds(start)));
-        return historyId == null ? null : new ReplicationPoint(historyId, offset, client.database());
+        return historyId == null ? null : new ReplicationPoint(historyId, offset, client.database(), ancestors);
     }
 
     /** Whether more commands can be appended to the last file, because it contains the offset of its end. */
@@ -190,6 +192,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
             if (loaded.replication() != null) {
                 historyId = loaded.replication().id();
                 offset = loaded.replication().offset();
+                ancestors = loaded.replication().ancestors();
                 if (loaded.replication().database() != client.database()) {
                     // the next file selects it too, unless a loss of power has taken its first lines
                     ofLog = false;
@@ -236,6 +239,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
             replication.replay(id, first ? reader.firstOffset() : replication.offset());
         }
         historyId = id;
+        ancestors = id == null ? "" : ancestors;
     }
 
     /** Removes the incomplete command at the end of a file. */

@@ -21,6 +21,7 @@ final class LogCopy {
     private final IncrementFile file;
     private final LogReader from;
     private final long begin;
+    private final String ancestors;
     private final int database;
     private final boolean continues;
     /** Bytes that were read from the log and not written yet. They end at the position of {@link #from}. */
@@ -46,6 +47,7 @@ final class LogCopy {
         this.database = database;
         this.continues = continues;
         begin = from.offset();
+        ancestors = log.ids().ancestors();
     }
 
     /** From any thread. */
@@ -60,7 +62,7 @@ final class LogCopy {
 
     /** The replication ID and offset at which the file begins or continues. From any thread. */
     ReplicationPoint point() {
-        return new ReplicationPoint(historyId, begin, Math.max(0, database));
+        return new ReplicationPoint(historyId, begin, Math.max(0, database), ancestors);
     }
 
     /** Whether the history of this copy has ended. From any thread. */

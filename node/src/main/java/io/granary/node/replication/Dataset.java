@@ -129,6 +129,7 @@ public final class Dataset {
             return;
         }
         replay(point.id(), point.offset());
+        history.inherit(point.ancestors());
         select(point.database());
         if (!replica) {
             history.lead(ids.from(point.offset(), behind ? ids.epochOf(point.id(), point.offset()) : ids.configEpoch()));
@@ -147,7 +148,7 @@ public final class Dataset {
         boolean unchanged = false;
         if (file != null && history.offset() == file.offset() && history.ids().previousId().equals(file.id())) {
             unchanged = true;
-            history.follow(ReplicationIds.of(file.id()));
+            history.follow(ReplicationIds.of(file.id()).inheriting(history.ids().beforeRenaming().ancestors()));
             select(file.database());
         } else if (history.hasHistory()) {
             log.notice("Before turning into a replica, using my own master parameters to synthesize a cached master: I may"
@@ -271,8 +272,9 @@ public final class Dataset {
                 return false;
             }
             data.swapIn(() -> {
-                history.follow(ReplicationIds.of(place.id()), place.offset());
-                select(rdb.replication() == null ? 0 : rdb.replication().database());
+                ReplicationPoint point = rdb.replication();
+                history.follow(ReplicationIds.of(place.id()).inheriting(point == null ? "" : point.ancestors()), place.offset());
+                select(point == null ? 0 : point.database());
                 synced = true;
                 condition.filled();
                 files.replaced();

@@ -1,6 +1,7 @@
 package io.granary.node.replication;
 
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -12,10 +13,12 @@ import java.util.stream.Stream;
  *
  * @param id     the current replication ID, 40 hexadecimal digits
  * @param former the IDs before that, latest first
+ * @param inherited the {@link #ancestors} that a snapshot has named. No replica continues with them, as in Redis
  */
-public record ReplicationIds(String id, List<Former> former) {
+public record ReplicationIds(String id, List<Former> former, String inherited) {
 
     private static final int FORMER_MAX = 8;
+    private static final int ANCESTORS_MAX = 16;
     private static final Former NONE = new Former("0".repeat(40), -1);
 
     /**
@@ -27,17 +30,29 @@ public record ReplicationIds(String id, List<Former> former) {
 
     /** A new history. */
     public static ReplicationIds of(String id) {
-        return new ReplicationIds(id, List.of());
+        return new ReplicationIds(id, List.of(), "");
     }
 
     /** The same history under another ID, beginning with the byte after {@code offset}. */
     public ReplicationIds renamed(String newId, long offset) {
-        return new ReplicationIds(newId, Stream.concat(Stream.of(new Former(id, offset + 1)), former.stream()).limit(FORMER_MAX).toList());
+        return new ReplicationIds(
+                newId, Stream.concat(Stream.of(new Former(id, offset + 1)), former.stream()).limit(FORMER_MAX).toList(), inherited);
     }
 
     /** The IDs before the last {@link #renamed}. */
     ReplicationIds beforeRenaming() {
-        return new ReplicationIds(previousId(), former.stream().skip(1).toList());
+        return new ReplicationIds(previousId(), former.stream().skip(1).toList(), inherited);
+    }
+
+    /** The same history, whose data come from a snapshot that names these {@link #ancestors}. */
+    ReplicationIds inheriting(String ancestors) {
+        return new ReplicationIds(id, former, ancestors);
+    }
+
+    /** The latest former IDs, also from before a restart or a full sync: {@code ID=end,ID=end}. They tell a standby that its copy is no better. */
+    public String ancestors() {
+        return Stream.concat(former.stream().map(each -> each.id() + "=" + each.end()), Stream.of(inherited.split(",")))
+                .filter(each -> !each.isEmpty()).limit(ANCESTORS_MAX).collect(Collectors.joining(","));
     }
 
     /** The replication ID before the current one; 40 zeros for none. */

@@ -213,6 +213,11 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         ids = ids.renamed(newId, offset);
     }
 
+    /** As {@link ReplicationIds#inheriting}. */
+    void inherit(String ancestors) {
+        ids = ids.inheriting(ancestors);
+    }
+
     /** Takes the last {@link #rename} back. Nothing may have been appended since. */
     void unrename() {
         ids = ids.beforeRenaming();

@@ -13,6 +13,8 @@ final class RdbFacts {
 
     private static final int SHOWN_CHARS_MAX = 64;
     private static final String REPLICATION_ID = "[0-9a-f]{40}";
+    private static final String ANCESTOR = REPLICATION_ID + "=\\d{1,18}";
+    private static final int ANCESTORS_CHARS_MAX = 2000;
     private static final long NONE = -1;
     private static final int IMPORTS_MAX = 256;
     /** Enough for every second slot. */
@@ -22,6 +24,7 @@ final class RdbFacts {
     private SlotSet ownedSlots = SlotSet.EMPTY;
     private String producer = "";
     private @Nullable String replicationId;
+    private String ancestors = "";
     private long offset = NONE;
     private long streamDatabase = NONE;
     private long sourceVersion;
@@ -39,11 +42,17 @@ final class RdbFacts {
                     imports.add(value.text(SLOTS_CHARS_MAX));
                 }
             }
+            case RdbOrigin.ANCESTORS -> ancestors = ancestors(value);
             case RdbOrigin.OWNED_SLOTS -> ownedSlots = slots(value);
             default -> {
                 // the field is of no use here
             }
         }
+    }
+
+    private static String ancestors(NativeBytes value) {
+        String text = value.text(ANCESTORS_CHARS_MAX);
+        return value.length() <= ANCESTORS_CHARS_MAX && text.matches(ANCESTOR + "(," + ANCESTOR + ")*") ? text : "";
     }
 
     private static SlotSet slots(NativeBytes value) {
@@ -85,6 +94,6 @@ final class RdbFacts {
     @Nullable ReplicationPoint replication() {
         String id = replicationId;
         return id != null && offset != NONE && streamDatabase >= 0 && streamDatabase <= Integer.MAX_VALUE
-                ? new ReplicationPoint(id, offset, (int) streamDatabase) : null;
+                ? new ReplicationPoint(id, offset, (int) streamDatabase, ancestors) : null;
     }
 }

@@ -107,6 +107,9 @@ public final class RdbWriter implements SnapshotWriter {
             auxiliary("repl-stream-db", point.database());
             auxiliary("repl-id", point.id());
             auxiliary("repl-offset", point.offset());
+            if (!point.ancestors().isEmpty()) {
+                auxiliary(RdbOrigin.ANCESTORS, point.ancestors());
+            }
         }
         auxiliary("aof-base", origin.aofBase() ? 1 : 0);
         if (origin.sourceVersion() > 0) {

@@ -295,6 +295,45 @@ class LastingStandbyTest extends TwoSites {
     }
 
     @Simulated
+    void theLinkGoesOnAfterTwoFailoversWithAFullSyncBetweenThem() {
+        start(new Shape(1, 1), new Shape(1, 0), "--save", "");
+        pair();
+        SimulatedServer first = eu.runner();
+        line.cut();
+        eu.failOver(eu.replicasOf(first).getFirst());
+        write();
+        first.kill(false);
+        first.start();
+        eu.awaitWhole();
+        eu.failOver(first);
+        write();
+
+        line.heal();
+
+        awaitEqual();
+    }
+
+    @Simulated
+    void theLinkGoesOnAfterRestartsFromRewrittenFiles() {
+        start(new Shape(1, 0), new Shape(1, 0), "--appendonly", "yes", "--appendfsync", "always");
+        pair();
+        SimulatedServer only = eu.runner();
+        line.cut();
+        for (int restart = 0; restart < 2; restart++) {
+            only.kill(false);
+            only.start();
+            eu.granary("following", eu.address(), "--open", "--yes");
+            write();
+            eu.ask("BGREWRITEAOF");
+            soon(() -> assertThat(eu.ask("INFO", "persistence")).contains("aof_rewrites:1", "aof_rewrite_in_progress:0"));
+        }
+
+        line.heal();
+
+        awaitEqual();
+    }
+
+    @Simulated
     void aPrimaryThatLoadsItsFilesHoldsNoLink() {
         start(new Shape(1, 0), new Shape(1, 0), "--key-load-delay", "300000");
         pair();

@@ -65,7 +65,7 @@ abstract class FullSync implements ChunkSink {
         for (int i = 0; i < links.size(); i++) {
             places.add(log.reader(offset));
         }
-        cut = new RdbOrigin.ReplicationPoint(log.ids().id(), offset, Math.max(0, log.databaseInFile()));
+        cut = new RdbOrigin.ReplicationPoint(log.ids().id(), offset, Math.max(0, log.databaseInFile()), log.ids().ancestors());
         return cut;
     }
 

@@ -14,7 +14,6 @@ import io.granary.node.problem.ProblemReport;
 import io.granary.node.replication.ReplicationLog;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,8 +60,7 @@ final class FollowingSection implements InfoSection {
         Site site = following.site();
         if (site != null && state != null) {
             out.field("site_pair", site.pair().id()).field("site_state", state.text()).field("site_epoch", site.epoch())
-                    .field("site_other", site.pair().other()).field(Primary.FORMER_IDS, history.ids().former().stream()
-                            .map(former -> former.id() + "=" + former.end()).collect(Collectors.joining(",")));
+                    .field("site_other", site.pair().other()).field(Primary.FORMER_IDS, history.ids().ancestors());
             watch.otherState().ifPresent(other -> out.field("site_other_state", other));
         }
         FollowPlan plan = following.inForce();
