@@ -314,6 +314,29 @@ class LastingStandbyTest extends TwoSites {
     }
 
     @Simulated
+    void theLinkGoesOnWithAReplicaThatWasDownWhenTheLineWasCut() {
+        start(new Shape(1, 1), new Shape(1, 0), "--appendonly", "yes");
+        pair();
+        SimulatedServer first = eu.runner();
+        SimulatedServer replica = eu.replicasOf(first).getFirst();
+        replica.kill(false);
+        Pause.ms(4 * Site.NODE_TIMEOUT_MS);
+        line.cut();
+        replica.start();
+        eu.awaitWhole();
+        eu.failOver(replica);
+        first.kill(false);
+        Pause.ms(4 * Site.NODE_TIMEOUT_MS);
+
+        line.heal();
+        write();
+
+        awaitEqual();
+        Pause.ms(4000);
+        assertThat(us.ask("INFO", "following")).contains("following_up:1");
+    }
+
+    @Simulated
     void theLinkGoesOnAfterRestartsFromRewrittenFiles() {
         start(new Shape(1, 0), new Shape(1, 0), "--appendonly", "yes", "--appendfsync", "always");
         pair();

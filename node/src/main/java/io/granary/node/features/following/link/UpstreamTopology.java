@@ -53,7 +53,15 @@ final class UpstreamTopology implements AutoCloseable {
 
         /** Reads the answer to CLUSTER NODES, as {@link UpstreamTopology#parse} does. */
         static Members of(String nodes, Server asked) throws IOException {
-            List<UpstreamShard> shards = parse(nodes, asked);
+            return of(nodes, parse(nodes, asked));
+        }
+
+        /** The same for an active site. Its failed replicas belong to their shards: one may return and take over while the line is cut. */
+        static Members ofSite(String nodes, Server asked) throws IOException {
+            return of(nodes, parse(nodes, asked, UNKNOWN));
+        }
+
+        private static Members of(String nodes, List<UpstreamShard> shards) {
             Set<String> alive = new HashSet<>();
             Set<String> failed = new HashSet<>();
             nodes.lines().map(line -> line.split(" ")).forEach(words -> (words[2].matches(FAILED) ? failed : alive).add(words[0]));
@@ -142,7 +150,7 @@ final class UpstreamTopology implements AutoCloseable {
     private Members ask(Server server) throws IOException {
         if (otherSite != null) {
             UpstreamServers.requireActiveSite(UpstreamServers.facts(otherSite.order(server, "INFO", "following")), services);
-            return Members.of(otherSite.order(server, "CLUSTER", "NODES"), server);
+            return Members.ofSite(otherSite.order(server, "CLUSTER", "NODES"), server);
         }
         try (NodeConnection connection = services.nodes().openServer(
                 server.address(), plan.tls(), new Login(plan.username(), plan.password()))) {
@@ -177,6 +185,11 @@ final class UpstreamTopology implements AutoCloseable {
      * @param asked the server that has answered. It may not know its own host
      */
     static List<UpstreamShard> parse(String nodes, Server asked) throws IOException {
+        return parse(nodes, asked, FAILED);
+    }
+
+    /** @param leftOut matches the flags of the replicas that do not count */
+    private static List<UpstreamShard> parse(String nodes, Server asked, String leftOut) throws IOException {
         Map<String, List<Server>> servers = new HashMap<>();
         Map<String, SlotSet> owners = new HashMap<>();
         for (boolean primaries : new boolean[] {true, false}) {
@@ -188,7 +201,7 @@ final class UpstreamTopology implements AutoCloseable {
                 boolean primary = words[2].contains("master");
                 Server server = server(words[1], asked);
                 // a primary that has failed owns its slots until a replica takes over
-                if (primary == primaries && server != null && !words[2].matches(primary ? UNKNOWN : FAILED)) {
+                if (primary == primaries && server != null && !words[2].matches(primary ? UNKNOWN : leftOut)) {
                     servers.computeIfAbsent(primary ? words[0] : words[3], _ -> new ArrayList<>()).add(server);
                     if (primary) {
                         owners.put(words[0], slots(words));
