@@ -96,7 +96,7 @@ final class FakeServer implements AutoCloseable {
 
     private static String answerWithModule(String command) {
         return switch (command) {
-            case "info", "info cluster", "info replication", "info keyspace" -> bulk(
+            case "info", "info cluster", "info default", "info replication", "info keyspace" -> bulk(
                     "redis_version:7.2.4\r\nrole:master\r\ncluster_enabled:0\r\ndb0:keys=2,expires=0,avg_ttl=0\r\n");
             case "ping" -> "+PONG\r\n";
             case "psync ? -1" -> "+FULLRESYNC " + "a".repeat(40) + " 0\r\n" + "$" + SNAPSHOT.length() + "\r\n" + SNAPSHOT;
