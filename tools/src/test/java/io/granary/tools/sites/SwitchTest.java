@@ -188,8 +188,11 @@ class SwitchTest extends TwoSites {
     @Simulated
     void aReplicaThatHasMissedTheSwitchAcceptsNoWriteWhenItIsElected() {
         pair(new Shape(3, 1), new Shape(1, 0));
-        SimulatedServer replica = electAbsentReplica(
-                () -> soon(() -> assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "TAKEOVER")).contains("waitedMs")));
+        SimulatedServer replica = electAbsentReplica(() -> {
+            soon(() -> assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "TAKEOVER")).contains("waitedMs"));
+            // otherwise the new site may tell it the epoch
+            line.cut();
+        });
         soon(() -> assertThat(eu.ask(replica, "SET", "a", 1)).startsWith("READONLY This site is a standby"));
     }
 
