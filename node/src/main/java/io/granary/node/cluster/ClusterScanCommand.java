@@ -113,8 +113,12 @@ final class ClusterScanCommand {
         ClusterView view = services.view();
         NodeView owner = view.owner(slot);
         NodeView target = view.migratingTo(slot);
-        boolean guest = owner != null && !view.isMine(slot) && view.importingFrom(slot) != null;
-        if (owner != null && guest && !call.session().asking()) {
+        // The request was routed with an earlier view. A slot that has left since then must not count as empty.
+        if (owner == null) {
+            throw redirect(call, Route.Down.UNBOUND);
+        }
+        boolean guest = !view.isMine(slot) && view.importingFrom(slot) != null;
+        if (guest ? !call.session().asking() : !view.isOfMyShard(slot)) {
             throw redirect(call, new Route.Moved(slot, owner));
         }
         if (target != null && cursor.mark().equals(endMark)) {
@@ -130,7 +134,7 @@ final class ClusterScanCommand {
             return text(endMark, slot, 0);
         }
         int next = single ? Slot.COUNT : slot + 1;
-        while (!guest && owner != null && next < Slot.COUNT && !scan.isFull()) {
+        while (!guest && next < Slot.COUNT && !scan.isFull()) {
             position = visitNext(call, scan, next, owner);
             if (position != 0) {
                 return position > 0 ? text(mark, next, position) : beginOf(next);

@@ -47,7 +47,7 @@ public sealed interface Route {
 
     /** No node runs the request: the slot has no owner, or the cluster is down. */
     record Down(String text) implements Route {
-        static final Down UNBOUND = new Down("CLUSTERDOWN Hash slot not served");
+        public static final Down UNBOUND = new Down("CLUSTERDOWN Hash slot not served");
         public static final Down CLUSTER = new Down("CLUSTERDOWN The cluster is down");
         public static final Down READ_ONLY = new Down("CLUSTERDOWN The cluster is down and only accepts read commands");
 

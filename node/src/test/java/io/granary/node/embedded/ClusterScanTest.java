@@ -143,6 +143,26 @@ final class ClusterScanTest {
         assertThat(scans).isGreaterThan(1);
     }
 
+    /** The view may change between the routing of a request and its command. A transaction forces this. */
+    @Test
+    void aSlotThatLeavesAfterTheRoutingIsNotTakenForEmpty() throws IOException {
+        try (EmbeddedCluster own = EmbeddedCluster.start(2);
+                Connection from = Connection.to(own.node(0).port()); Connection to = Connection.to(own.node(1).port())) {
+            String target = own.node(1).id().hex();
+            assertThat(to.ask("CLUSTER", "SETSLOT", "0", "IMPORTING", own.node(0).id().hex()).text()).isEqualTo("OK");
+            to.ask("ASKING");
+            assertThat(to.ask("SET", TAG, "value").text()).isEqualTo("OK");
+
+            from.ask("MULTI");
+            from.ask("CLUSTER", "SETSLOT", "0", "NODE", target);
+            from.ask("CLUSTERSCAN", "0-{06S}-0", "SLOT", "0");
+            Frame scan = from.ask("EXEC").items().getLast();
+
+            assertThat(scan.isError() ? scan.text() : "the next cursor is " + scan.items().getFirst().text())
+                    .isEqualTo("MOVED 0 127.0.0.1:" + own.node(1).port());
+        }
+    }
+
     private static void move(EmbeddedNode source, EmbeddedNode target, boolean keyByKey) throws IOException {
         try (Connection from = Connection.to(source.port()); Connection to = Connection.to(target.port())) {
             if (keyByKey) {
