@@ -5,8 +5,8 @@ import java.util.Collection;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets slots leave a shard of the active site only after its link has seen that the primary still has the history of the copy. While the line
- * was cut, the primary may have lost its data before the slots moved. The standby then has their only copy.
+ * Lets slots leave a shard of the upstream only after its link has seen that the primary still has the history of the copy. While the line
+ * was cut, the primary may have lost its data before the slots moved. The cluster then has their only copy.
  *
  * <p>A primary that has given away all its slots becomes a replica, and forgets its history. It counts as one of the {@link LostShards} unless
  * its link has seen the history shortly before.
@@ -18,7 +18,7 @@ final class Departures {
     private boolean noticed;
     private long noticedNanos;
 
-    /** Whether the links may take the slots that the active site names now. */
+    /** Whether the links may take the slots that the upstream names now. */
     boolean allow(Members now, long nowNanos, Collection<Link> links, LostShards lost) {
         boolean any = false;
         boolean allowed = true;

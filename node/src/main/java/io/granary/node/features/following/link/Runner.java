@@ -150,8 +150,8 @@ public final class Runner implements AutoCloseable {
         }
         Members members = present.members();
         // a new runner begins with the links of the earlier one
-        boolean waits = latest.isOfPair() && (links.isEmpty() ? !members.shards().isEmpty() && !lostShards.followed().isEmpty()
-                : !departures.allow(members, services.clock().nanos(), links.values(), lostShards));
+        boolean waits = links.isEmpty() ? !members.shards().isEmpty() && !lostShards.followed().isEmpty()
+                : !departures.allow(members, services.clock().nanos(), links.values(), lostShards);
         Map<String, UpstreamShard> shards = shardLinks.assign(waits ? lostShards.followed() : lostShards.next(members));
         keepOnly(shards.keySet());
         for (Map.Entry<String, UpstreamShard> each : shards.entrySet()) {

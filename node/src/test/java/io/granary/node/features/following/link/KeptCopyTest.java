@@ -8,8 +8,11 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.features.following.ReservedNames;
+import io.granary.node.features.following.SlotMoves;
 import io.granary.node.simulation.Simulated;
+import io.granary.slots.SlotTags;
 import io.granary.slots.kit.Connection;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.stream.IntStream;
@@ -125,6 +128,29 @@ class KeptCopyTest {
         assertThat(ask(runner, "CLUSTER", "FOLLOW", "COPYAGAIN")).isNotEqualTo("0");
         requireFollowing();
         soon(() -> assertThat(copiedKeys()).isZero());
+    }
+
+    @Simulated
+    void aSlotKeepsItsKeysIfItsPrimaryLosesThemAndItMovesWhileNobodyFollows() throws IOException {
+        String key = new SlotTags().of(0);
+        server = EmbeddedCluster.start(2, "--save", "", "--repl-diskless-sync-delay", "0");
+        source = server.node(0);
+        ask(source, "SET", key, "only copy");
+        followSource();
+        soon(() -> assertThat(ask(runner, "EXISTS", key)).isEqualTo("1"));
+        soon(() -> assertThat(status(runner)).doesNotContain("\"phase\":\"copying\""));
+
+        runner.stop();
+        source.stop();
+        source.start();
+        soon(() -> assertThat(ask(source, "EXISTS", key)).isEqualTo("0"));
+        SlotMoves.move(source, server.node(1), 0, 0);
+        runner.start();
+        awaitStatus(HELD, "--copy-again");
+        await().during(Duration.ofSeconds(4)).atMost(Duration.ofSeconds(6)).until(() -> ask(runner, "EXISTS", key), "1"::equals);
+
+        assertThat(ask(runner, "CLUSTER", "FOLLOW", "COPYAGAIN")).isNotEqualTo("0");
+        soon(() -> assertThat(ask(runner, "EXISTS", key)).isEqualTo("0"));
     }
 
     @Simulated
