@@ -11,6 +11,7 @@ import io.granary.slots.kit.RedisServer;
 import io.granary.slots.tier.Seeds;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -20,6 +21,8 @@ import org.junit.jupiter.api.Test;
 class DifferentialTest {
 
     private static final int REQUESTS = 120;
+    /** Redis 7.0 writes 17 digits of a score. Later versions write the fewest digits that have the same value. */
+    private static final Pattern LONG_NUMBER = Pattern.compile("\\d\\.\\d{12,}e[+-]\\d+");
 
     @Test
     void randomRequestsAreAnsweredAsByRedisServer() {
@@ -95,6 +98,6 @@ class DifferentialTest {
         if (request.startsWith("KEYS ") && !reply.isError()) {
             return reply.items().stream().map(CliText::of).sorted().toList().toString();
         }
-        return CliText.of(reply);
+        return LONG_NUMBER.matcher(CliText.of(reply)).replaceAll(number -> Double.valueOf(number.group()).toString());
     }
 }
