@@ -101,6 +101,8 @@ final class LibraryScripts {
         for (int i = random.nextInt(6); i > 0; i--) {
             call.append(", ").append(random.nextInt(3) == 0 ? pick(STRINGS) : pick(NUMBERS));
         }
-        return random.nextBoolean() ? call.toString() : "struct.unpack, '" + format + "', '" + bytes() + bytes() + "'";
+        // C does not define the length of a string after a float above 2^64
+        String unpacked = format.matches(".*[fd].*") ? format.replace("c0", "c1") : format;
+        return random.nextBoolean() ? call.toString() : "struct.unpack, '" + unpacked + "', '" + bytes() + bytes() + "'";
     }
 }

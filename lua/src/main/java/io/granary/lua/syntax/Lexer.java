@@ -257,14 +257,6 @@ final class Lexer {
         while (true) {
             switch (current) {
                 case END -> throw error(comment ? "unfinished long comment" : "unfinished long string", Token.EOF.code);
-                case '[' -> {
-                    if (longBracket() == level) {
-                        saveAndAdvance();
-                        if (level == 0) {
-                            throw error("nesting of [[...]] is deprecated", '[');
-                        }
-                    }
-                }
                 case ']' -> {
                     int end = length;
                     if (longBracket() == level) {
