@@ -99,7 +99,8 @@ final class ReplicaInClusterTest {
      */
     @Simulated
     void aBlankNodeAtTheAddressOfThePrimaryDoesNotReplaceTheData() throws IOException {
-        for (int i : new int[] {1, 2}) {
+        // without a majority, the replica is not elected
+        for (int i : new int[] {4, 5, 1, 2}) {
             cluster.node(i).stop();
         }
         EmbeddedNode lost = cluster.node(0);
