@@ -56,10 +56,13 @@ public record LinkServices(
         long offset = history.offset();
         long lateNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         boolean onDisk = durable.test(offset);
-        acknowledgements.awaitAll(timeoutMs);
+        boolean replicated = acknowledgements.awaitAll(timeoutMs);
         while (!onDisk && clock.nanos() - lateNanos < 0 && !Thread.currentThread().isInterrupted()) {
             LockSupport.parkNanos(DISK_POLL_NANOS);
             onDisk = durable.test(offset);
+        }
+        if (!replicated || !onDisk) {
+            log.notice("The state of the following has not reached " + (replicated ? "the disk" : "all replicas") + " within " + timeoutMs + " ms");
         }
     }
 
