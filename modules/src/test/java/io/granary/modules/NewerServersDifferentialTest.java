@@ -41,11 +41,12 @@ class NewerServersDifferentialTest {
             "OBJECT ENCODING", "OBJECT FREQ", "OBJECT IDLETIME", "OBJECT REFCOUNT", "XINFO CONSUMERS", "XINFO STREAM");
 
     /**
-     * Options with which replies depend on the time, are formatted by the server, or have known differences: the latest expiry of a field,
-     * and regular expressions.
+     * Options with which replies depend on the time or on the order of a set, are formatted by the server, or have known differences: the
+     * latest expiry of a field, and regular expressions.
      */
     private static final Predicate<String> COMPARABLE = Predicate.not(
-            request -> Stream.of(" EXAT ", " WITHCOORD", " RE ", " IDLE ", " CLAIM ").anyMatch(request::contains));
+            request -> Stream.of(" EXAT ", " WITHCOORD", " RE ", " IDLE ", " CLAIM ", " BY ").anyMatch(request::contains)
+                    || request.matches("(hpexpireat \\S+|h[gs]etex .* PXAT) 9223372036854775807 .*"));
 
     private static final Set<String> IN_ANY_ORDER = Set.of(
             "HGETALL", "HKEYS", "HSCAN", "HVALS", "KEYS", "SCAN", "SDIFF", "SINTER", "SMEMBERS", "SSCAN", "SUNION");
@@ -65,7 +66,7 @@ class NewerServersDifferentialTest {
         }
         for (String request : requests) {
             Frame expected = other.ask(CommandLine.split(request));
-            if (expected.isError()) {
+            if (expected.isError() || scansTable(request, other)) {
                 continue;
             }
             Frame received = granary.ask(CommandLine.split(request));
@@ -74,6 +75,12 @@ class NewerServersDifferentialTest {
             }
         }
         return null;
+    }
+
+    /** Which elements of a hash table a step of a scan returns depends on the server. */
+    private static boolean scansTable(String request, Connection other) {
+        return request.matches("[hsz]scan .*")
+                && CliText.of(other.ask("OBJECT", "ENCODING", request.split(" ")[1])).matches(".*(hashtable|skiplist).*");
     }
 
     /** The reply without the order that it may have, and without times of today. */

@@ -31,7 +31,7 @@ class OptionOrderTest {
     @Test
     void optionsThatStandTogetherMayChangePlaces() {
         Random random = new Random(SEED);
-        RequestsFromSyntax requests = new RequestsFromSyntax(SEED);
+        RequestsFromSyntax requests = new RequestsFromSyntax(SEED).withRightCounts();
         List<String> refused = new ArrayList<>();
         int swapped = 0;
         try (InProcess server = WithModules.server(false, 1_000_000)) {

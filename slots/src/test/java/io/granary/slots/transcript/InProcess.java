@@ -60,7 +60,8 @@ public final class InProcess implements Conversation {
     private final Request request = new Request();
     private final ReplyBuffer buffer = new ReplyBuffer(UnpooledByteBufAllocator.DEFAULT);
     private final ReplyWriter reply = new ReplyWriter(buffer);
-    private final FrameDecoder decoder = new FrameDecoder();
+    /** JSON.RESP nests its reply as deeply as the document. */
+    private final FrameDecoder decoder = new FrameDecoder(1 << 30, 128);
     private final Keyspace keyspace;
     private final SlotCall call;
     private final RefusalCheck refusals;

@@ -85,9 +85,16 @@ public final class RequestsFromSyntax {
     private static final List<String> TEXTS = List.of("a", "b", "c", "d", "1", "2", "2.5", "\"\"", "x", "[a", "-", "+", "abcdefgh".repeat(20));
 
     private final Random random;
+    private boolean wrongCounts = true;
 
     public RequestsFromSyntax(long seed) {
         random = new Random(seed);
+    }
+
+    /** Lets a number such as {@code numkeys} always be that of the arguments after it. With a wrong one, options may count as keys. */
+    public RequestsFromSyntax withRightCounts() {
+        wrongCounts = false;
+        return this;
     }
 
     /** A part of a request. */
@@ -166,7 +173,7 @@ public final class RequestsFromSyntax {
                 default -> {
                     if (counts && parameter.name().startsWith("num")) {
                         repetitions = 1 + random.nextInt(REPETITIONS_MAX);
-                        words.add(random.nextInt(20) == 0 ? oneOf(INTEGERS) : Integer.toString(repetitions));
+                        words.add(random.nextInt(20) == 0 && wrongCounts ? oneOf(INTEGERS) : Integer.toString(repetitions));
                     } else {
                         words.add(word(parameter));
                     }
