@@ -27,10 +27,13 @@ class MovedSnapshotTest extends EmbeddedStories {
         tell(0, "SAVE");
         tell(1, "SAVE");
         Run.expecting(0, "reshard", source.address(), "--to", id(1), "--ranges", "0-2000,3000-4000", "--yes");
+        String left = Long.toString(500 - Long.parseLong(tell(1, "DBSIZE")));
         cluster.nodes().forEach(EmbeddedNode::stop);
         cluster.nodes().forEach(EmbeddedNode::start);
         await().until(() -> cluster.nodes().stream().allMatch(node -> node.view().ok()));
         assertThat(tell(1, "CLUSTER", "COUNTKEYSINSLOT", tell(1, "CLUSTER", "KEYSLOT", "key:11"))).isEqualTo("0");
+        // the source deletes the moved keys that it has loaded a moment after the cluster is ok
+        await().until(() -> tell(0, "DBSIZE").equals(left));
 
         Matcher advice = ADVICE.matcher(Files.readString(cluster.directory().resolve(source.port() + "/log")));
         assertThat(advice.find()).isTrue();
