@@ -38,6 +38,9 @@ class LineTest extends TwoSites {
     @Simulated(seeds = 2)
     void aCutHoldsChangesBackInItsDirectionAndAnEmptySiteHasNoKeys() {
         follow();
+        // a primary sends its log only after the first acknowledgement has arrived
+        eu.ask("SET", "key:0", "streams");
+        soon(() -> assertThat(us.ask("GET", "key:0")).isEqualTo("streams"));
         line.cutFrom(us);
         eu.ask("SET", "key:0", "passes");
         soon(() -> assertThat(us.ask("GET", "key:0")).isEqualTo("passes"));
