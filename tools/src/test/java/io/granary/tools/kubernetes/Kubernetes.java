@@ -1,12 +1,15 @@
 package io.granary.tools.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -22,6 +25,7 @@ final class Kubernetes implements AutoCloseable {
 
     private static final Path REPOSITORY = Path.of("").toAbsolutePath().getParent();
     private static final int VOLUMES_EACH = 4;
+    private static final Duration DELETION = Duration.ofMinutes(5);
 
     private final Path manifests;
     private final ControlPlane controlPlane;
@@ -120,19 +124,30 @@ final class Kubernetes implements AutoCloseable {
     }
 
     void delete(int pod) throws IOException {
-        kubectl("delete", "pod", "granary-" + pod);
-        rollout();
+        replace(List.of("pod/granary-" + pod));
     }
 
     void deleteWithVolume(int pod) throws IOException {
         addVolumes();
-        kubectl("delete", "pvc/data-granary-" + pod, "pod/granary-" + pod);
-        rollout();
+        replace(List.of("pvc/data-granary-" + pod, "pod/granary-" + pod));
     }
 
     void deleteAll() throws IOException {
-        kubectl("delete", "pods", "--all");
+        replace(kubelet.pods().stream().map(pod -> "pod/" + pod.name()).toList());
+    }
+
+    /** Deletes objects, and waits for their successors. kubectl's own wait may take a new pod for the old one of this name, and never end. */
+    private void replace(List<String> objects) throws IOException {
+        List<String> old = uids(objects);
+        assertThat(old).hasSameSizeAs(objects);
+        kubectl(Stream.concat(Stream.of("delete", "--wait=false"), objects.stream()).toArray(String[]::new));
+        await().atMost(DELETION).pollInterval(Duration.ofMillis(500)).until(() -> uids(objects), now -> Collections.disjoint(now, old));
         rollout();
+    }
+
+    private List<String> uids(List<String> objects) throws IOException {
+        Stream<String> get = Stream.of("get", "--ignore-not-found", "--no-headers", "--output=custom-columns=:metadata.uid");
+        return kubectl(Stream.concat(get, objects.stream()).toArray(String[]::new)).lines().toList();
     }
 
     SimulatedKubelet kubelet() {

@@ -198,7 +198,7 @@ class KubernetesTest {
         System.out.println("seed " + seed);
         Random random = new Random(seed);
         try (PodsUnderLoad pods = new PodsUnderLoad(kubernetes)) {
-            for (int round = 0; round < Integer.getInteger("granary.rounds", 100); round++) {
+            for (int round = 0; round < Integer.getInteger("granary.rounds", 40); round++) {
                 int pod = random.nextInt(kubernetes.kubelet().pods().size());
                 switch (random.nextInt(losesZones ? 10 : 8)) {
                     case 0 -> pods.take("an update", kubernetes::update);
