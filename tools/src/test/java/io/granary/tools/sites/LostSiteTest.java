@@ -133,6 +133,8 @@ class LostSiteTest extends TwoSites {
     void aFirstCopyThatHasNotArrivedIsIncomplete() {
         start(new Shape(2, 0), new Shape(1, 0));
         writeLargeValue("a");
+        // the line has one queue, so the snapshot of the other shard must enter it first
+        eu.ask(eu.owner(16383), "CONFIG", "SET", "rdb-key-save-delay", 2_000_000);
         line.bytesPerSecond(SLOW_BYTES_PER_SECOND);
         assertThat(us.ask(us.runner(), "CLUSTER", "FOLLOW", "PAIR", "127.0.0.1", eu.runner().port(), "STANDBY", "127.0.0.1", us.runner().port()))
                 .isEqualTo("OK");
