@@ -79,6 +79,21 @@ class SlowLineTest extends TwoSites {
         assertThat(eu.sum("stats", "sync_full")).isEqualTo(1);
     }
 
+    /** The seed decides how long the queue of the line is. In about half of the plays, no question gets its answer in time. */
+    @Simulated(seeds = 3)
+    void aCopyThatFillsTheLineIsNotTakenForTheLossOfTheActiveSite() {
+        pair("--repl-backlog-size", "64kb");
+        line.cut();
+        line.reset();
+        IntStream.range(0, 8).forEach(i -> eu.ask("SET", "key:" + i, digits(256 * KB)));
+        line.bytesPerSecond(30 * KB);
+        line.heal();
+        soon(() -> assertThat(eu.sum("stats", "sync_full")).isEqualTo(2));
+        Pause.ms(12_000);
+
+        assertThat(us.granary("check", us.address()).out()).contains("copies the keys of the active site").doesNotContain("--lost");
+    }
+
     @Simulated
     void duringASlowNewCopyTheOldOneServesReadsAndTheStandbyNamesTheBacklogThatItNeeds() {
         // the copy takes several times the timeout
@@ -86,15 +101,16 @@ class SlowLineTest extends TwoSites {
                 "--repl-ping-replica-period", "1");
         line.cut();
         line.reset();
-        IntStream.range(0, 16).forEach(i -> eu.ask("SET", "key:" + i, digits(256 * KB)));
-        line.bytesPerSecond(100 * KB);
+        IntStream.range(0, 32).forEach(i -> eu.ask("SET", "key:" + i, digits(256 * KB)));
+        // the estimate needs answers to INFO, which wait in the queue of the line
+        line.bytesPerSecond(200 * KB);
         line.heal();
         soon(() -> assertThat(eu.sum("stats", "sync_full")).isEqualTo(2));
         write(6, 30 * KB);
 
         assertThat(us.ask("GET", "old")).isEqualTo("stays");
         assertThat(eu.ask("SAVE")).as("the snapshot for the standby is in a file").isEqualTo("OK");
-        assertThat(us.granary("check", us.address()).out()).containsPattern("CONFIG SET repl-backlog-size \\dmb");
+        assertThat(us.granary("check", us.address()).out()).containsPattern("CONFIG SET repl-backlog-size \\d+mb");
         eu.ask(eu.runner(), "CONFIG", "SET", "repl-backlog-size", "4mb");
         write(10, 30 * KB);
         awaitEqualSites();

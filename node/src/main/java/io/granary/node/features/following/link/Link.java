@@ -27,6 +27,8 @@ final class Link implements Intake.Listener, AutoCloseable {
 
     private static final long RETRY_MS = 200;
     private static final long STORED_MS = 1000;
+    private static final int PING_BYTES_MAX = 1024;
+    private static final int BUSY_SECONDS = 4;
     /** Where the cluster stores which runner has received the log last. */
     private static final String RECEIVER = "-receiver";
     /** The upstream pays for each new copy, so the time between them grows. */
@@ -62,6 +64,7 @@ final class Link implements Intake.Listener, AutoCloseable {
 
     private volatile boolean lost;
     private volatile long bytesPerSecond;
+    private volatile int busySeconds;
     private volatile boolean closed;
 
     /** Names this run of the link. It is final before the intake starts. */
@@ -300,6 +303,12 @@ final class Link implements Intake.Listener, AutoCloseable {
         long arrivedBytes = now == null ? 0 : now.arrivedBytes();
         bytesPerSecond = Math.max(0, arrivedBytes - lastArrivedBytes);
         lastArrivedBytes = arrivedBytes;
+        busySeconds = bytesPerSecond > PING_BYTES_MAX ? BUSY_SECONDS : Math.max(0, busySeconds - 1);
+    }
+
+    /** Whether more than pings have arrived in the last seconds. */
+    boolean receivesData() {
+        return busySeconds > 0;
     }
 
     /** Called several times a second. */

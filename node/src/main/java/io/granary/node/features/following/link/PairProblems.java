@@ -8,9 +8,11 @@ import io.granary.node.problem.Problem;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.ProblemReport;
 import io.granary.node.problem.ProblemSource;
+import io.granary.node.problem.Problems;
 import io.granary.node.system.Clock;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,8 @@ final class PairProblems implements ProblemSource {
     private final SiteWatch watch;
     private final Clock clock;
     private final Function<List<LinkStatus>, @Nullable String> stalls;
+    /** Since when there has been any problem with the other site or the copy, as Unix time; 0 if there is none. */
+    private final AtomicLong troubledMs = new AtomicLong();
 
     /** @param stalls why the runner with some links does not keep up, or null */
     PairProblems(LinkServices services, Runner runner, SiteWatch watch, Function<List<LinkStatus>, @Nullable String> stalls) {
@@ -43,26 +47,36 @@ final class PairProblems implements ProblemSource {
     public void report(ProblemReport report) {
         SiteState state = following.state();
         Site site = following.site();
-        if (site == null || state == null) {
-            return;
+        Problem problem = null;
+        if (site != null && state != null) {
+            reportRefusal(site, state, report);
+            problem = ofOtherSite(site, state);
         }
-        reportRefusal(site, state, report);
+        long nowMs = clock.unixMs();
+        long sinceMs = troubledMs.updateAndGet(problem == null ? _ -> 0 : earlier -> earlier == 0 ? nowMs : earlier);
+        if (problem != null) {
+            // if one problem follows another, the pair must not seem to be in order between them
+            (nowMs - sinceMs >= Problems.MOMENT_MS || watch.silentMs() > SILENT_MS_MAX ? report : report.ifLasting()).add(problem);
+        }
+    }
+
+    private @Nullable Problem ofOtherSite(Site site, SiteState state) {
         Round round = watch.latest();
         if (round == null) {
-            return;
+            return null;
         }
         if (watch.silentMs() > SILENT_MS_MAX) {
-            report.add(silence(site, !round.reports().isEmpty()).fact("state", state.text()));
-            return;
+            Problem silence = silence(site, !round.reports().isEmpty());
+            // data that fills the line may delay all answers
+            if (silence.code() != ProblemCode.OTHER_SITE_SILENT || runner.links().stream().noneMatch(Link::receivesData)) {
+                return silence.fact("state", state.text());
+            }
         }
-        Problem problem = switch (state) {
+        return switch (state) {
             case ACTIVE -> ofStandby(site, round.of(site).reports());
             case STANDBY -> ofCopy(site);
             case UNCONFIRMED, CLOSED -> null;
         };
-        if (problem != null) {
-            report.ifLasting().add(problem);
-        }
     }
 
     private static void reportRefusal(Site site, SiteState state, ProblemReport report) {
