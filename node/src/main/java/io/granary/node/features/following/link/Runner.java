@@ -179,11 +179,12 @@ public final class Runner implements AutoCloseable {
                 }
             }
         }
-        if (ticks) {
+        // a next runner must know each shard whose keys the cluster has
+        if (ticks || upstreamStored == null || !upstreamStored.slots().equals(UpstreamShard.text(lostShards.followed()))) {
             storeUpstream(latest, present.known());
-            if (!latest.isOfPair()) {
-                recovery.poll(latest, links.values().stream().map(Link::servers).toList());
-            }
+        }
+        if (ticks && !latest.isOfPair()) {
+            recovery.poll(latest, links.values().stream().map(Link::servers).toList());
         }
     }
 

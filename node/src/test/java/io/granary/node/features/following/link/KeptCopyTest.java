@@ -130,7 +130,8 @@ class KeptCopyTest {
         soon(() -> assertThat(copiedKeys()).isZero());
     }
 
-    @Simulated
+    /** In about half of the plays, the runner stops within its first second. */
+    @Simulated(seeds = 4)
     void aSlotKeepsItsKeysIfItsPrimaryLosesThemAndItMovesWhileNobodyFollows() throws IOException {
         String key = new SlotTags().of(0);
         server = EmbeddedCluster.start(2, "--save", "", "--repl-diskless-sync-delay", "0");
