@@ -7,7 +7,6 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.types.ValueKinds;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +34,9 @@ final class RefusalCheck {
     /** Notes the data before a body runs. The locks of its keys are held. Null turns the check off for one request. */
     void begin(@Nullable Command<SlotCall> next) {
         // a refused command may have removed expired elements, and replicas hear of that
-        boolean elementsExpire = call.store().earliestFieldExpiryMs() < call.nowMs() + TimeUnit.SECONDS.toMillis(1);
+        long dueMs = call.store().earliestFieldExpiryMs();
+        // only a large value rounds its expiries up to a whole second
+        boolean elementsExpire = (dueMs % 1000 == 0 ? dueMs - 1000 : dueMs) < call.nowMs();
         command = next != null && next.is(CommandFlag.WRITE) && !elementsExpire ? next : null;
         if (command != null) {
             before = digest();
