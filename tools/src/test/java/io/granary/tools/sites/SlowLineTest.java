@@ -37,6 +37,16 @@ class SlowLineTest extends TwoSites {
         }
     }
 
+    /** Writes more during a cut than the backlog holds, and lets the line return with this speed. */
+    private void beginNewCopy(int largeValues, int bytesPerSecond) {
+        line.cut();
+        line.reset();
+        IntStream.range(0, largeValues).forEach(i -> eu.ask("SET", "key:" + i, digits(256 * KB)));
+        line.bytesPerSecond(bytesPerSecond);
+        line.heal();
+        soon(() -> assertThat(eu.sum("stats", "sync_full")).isEqualTo(2));
+    }
+
     private void awaitEqualSites() {
         soon(() -> assertThat(us.contents()).isEqualTo(eu.contents()));
     }
@@ -83,12 +93,7 @@ class SlowLineTest extends TwoSites {
     @Simulated(seeds = 3)
     void aCopyThatFillsTheLineIsNotTakenForTheLossOfTheActiveSite() {
         pair("--repl-backlog-size", "64kb");
-        line.cut();
-        line.reset();
-        IntStream.range(0, 8).forEach(i -> eu.ask("SET", "key:" + i, digits(256 * KB)));
-        line.bytesPerSecond(30 * KB);
-        line.heal();
-        soon(() -> assertThat(eu.sum("stats", "sync_full")).isEqualTo(2));
+        beginNewCopy(8, 30 * KB);
         Pause.ms(12_000);
 
         assertThat(us.granary("check", us.address()).out()).contains("copies the keys of the active site").doesNotContain("--lost");
@@ -99,13 +104,8 @@ class SlowLineTest extends TwoSites {
         // the copy takes several times the timeout
         pair("--repl-backlog-size", "64kb", "--client-output-buffer-limit", "replica 256kb 0 0", "--repl-timeout", "5",
                 "--repl-ping-replica-period", "1");
-        line.cut();
-        line.reset();
-        IntStream.range(0, 32).forEach(i -> eu.ask("SET", "key:" + i, digits(256 * KB)));
         // the estimate needs answers to INFO, which wait in the queue of the line
-        line.bytesPerSecond(200 * KB);
-        line.heal();
-        soon(() -> assertThat(eu.sum("stats", "sync_full")).isEqualTo(2));
+        beginNewCopy(32, 200 * KB);
         write(6, 30 * KB);
 
         assertThat(us.ask("GET", "old")).isEqualTo("stays");
