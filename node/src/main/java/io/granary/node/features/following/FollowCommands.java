@@ -18,6 +18,7 @@ import io.granary.slots.command.Group;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +70,10 @@ public final class FollowCommands {
             answer(call, () -> plans.start(plan));
         } else if (call.is(2, "END") && call.argc() == 3) {
             answer(call, () -> end(Phase.ENDED));
+        } else if (call.is(2, "END") && call.argc() == 4) {
+            forRunner(call, plans::endFor);
+        } else if (call.is(2, "RUNNER") && call.argc() == 4) {
+            forRunner(call, plans::requireRunner);
         } else if (call.is(2, "STOP") && call.argc() == 3) {
             answer(call, () -> end(Phase.STOPPED));
         } else if (call.is(2, "STOP") && call.argc() == 4 && call.is(3, "DISCARD")) {
@@ -95,6 +100,14 @@ public final class FollowCommands {
             } catch (CommandException refusal) {
                 return refusal.text();
             }
+        });
+    }
+
+    private static void forRunner(NodeCall call, Consumer<String> task) {
+        String runner = new Words(call, call.argc()).text(3);
+        answer(call, () -> {
+            task.accept(runner);
+            return null;
         });
     }
 

@@ -1,5 +1,6 @@
 package io.granary.node.features.following;
 
+import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,11 @@ public record FollowPlan(
     /** The first number of copies that begin at a time. */
     public static long copyNumberAt(long unixMs) {
         return unixMs << RUNNER_BITS;
+    }
+
+    /** The slot of the links' own keys. Its owner is the runner. */
+    public static int home(int standaloneServer) {
+        return standaloneServer < 0 ? 0 : StandaloneDatabases.slotOfServer(standaloneServer);
     }
 
     /** Whether the nodes repeat the changes of the upstream. */

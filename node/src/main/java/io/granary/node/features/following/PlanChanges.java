@@ -30,6 +30,7 @@ public final class PlanChanges {
     static final CommandException KEYS =
             Errors.err("The target has keys already. Delete them first, because they would be mixed with those of the server to follow");
 
+    private static final CommandException OTHER_RUNNER = Errors.err("Another node is the runner");
     private static final CommandException STOPPED = Errors.err("An operator has stopped the following");
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -72,7 +73,7 @@ public final class PlanChanges {
      * Lets clients write at all nodes. A node that does not answer learns it from the others.
      *
      * <p>This node waits until another owner of slots has ended the plan. If it is cut off, the others elect a new runner, which may let
-     * the upstream accept writes again. The end of the plan must not reach them afterwards.
+     * the upstream accept writes again. The end of the plan must not reach them afterwards, so the request names this node ({@link #endFor}).
      *
      * @return false if no other owner has answered, so that the plan is still in force here
      * @throws CommandException if an operator has stopped this plan
@@ -82,7 +83,27 @@ public final class PlanChanges {
         return atAllNodes(() -> {
             requireNotStopped(plan);
             end(Phase.ENDED);
-        }, "CLUSTER", "FOLLOW", "END");
+        }, "CLUSTER", "FOLLOW", "END", view.get().myself().id().toString());
+    }
+
+    /** Ends the plan at this node for a runner, unless that one was replaced. */
+    synchronized void endFor(String runner) {
+        if (following.inForce() != null) {
+            requireRunner(runner);
+        }
+        end(Phase.ENDED);
+    }
+
+    /** Fails unless a plan is in force at this node, and has this runner. Afterwards, no former runner can end the plan here. */
+    synchronized void requireRunner(String runner) {
+        FollowPlan plan = following.inForce();
+        if (plan == null) {
+            throw FollowedCommand.NO_PLAN;
+        }
+        NodeView owner = view.get().owner(FollowPlan.home(plan.standaloneServer()));
+        if (owner == null || !owner.id().toString().equals(runner)) {
+            throw OTHER_RUNNER;
+        }
     }
 
     /**
@@ -146,6 +167,10 @@ public final class PlanChanges {
             connection.order(END_MS, request);
             return true;
         } catch (NodeConnection.Refusal refusal) {
+            if (refusal.text().equals(Errors.SYNTAX.text()) && request.length == 4 && request[2].equals("END")) {
+                // release 0.2 takes no name of a runner
+                return orderAt(node, lateNanos, "CLUSTER", "FOLLOW", "END");
+            }
             log.warning(node.address() + " refuses to take over: " + refusal.text());
             return false;
         } catch (IOException _) {

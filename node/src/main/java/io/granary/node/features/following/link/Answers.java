@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
 import io.granary.node.client.BlockedClient;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.features.following.FollowPlan;
 import io.granary.node.network.NodeConnection;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
@@ -51,7 +52,7 @@ final class Answers {
     /** The other node that owns a home slot; null if this node has to answer. */
     @Nullable NodeView otherRunner(NodeCall call, int standaloneServer) {
         ClusterView view = services.view().get();
-        NodeView owner = view.owner(Target.home(standaloneServer));
+        NodeView owner = view.owner(FollowPlan.home(standaloneServer));
         return isHere(call) || owner == null || owner.id().equals(view.myself().id()) ? null : owner;
     }
 

@@ -131,6 +131,6 @@ final class Completeness {
     }
 
     private StoredLink open() {
-        return new StoredLink(services.commands().get(), Target.home(-1), NAME);
+        return new StoredLink(services.commands().get(), Target.CLUSTER_HOME, NAME);
     }
 }

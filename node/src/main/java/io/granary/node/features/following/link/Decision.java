@@ -37,7 +37,7 @@ final class Decision {
     }
 
     private StoredLink stored(BackgroundCommands commands, FollowPlan plan) {
-        return new StoredLink(commands, Target.home(plan.standaloneServer()), NAME);
+        return new StoredLink(commands, FollowPlan.home(plan.standaloneServer()), NAME);
     }
 
     void store(FollowPlan plan) throws IOException {
@@ -56,7 +56,7 @@ final class Decision {
 
     /** Waits until every later owner of the slot will know the decision. */
     private void awaitReplicas(FollowPlan plan) throws IOException {
-        int home = Target.home(plan.standaloneServer());
+        int home = FollowPlan.home(plan.standaloneServer());
         try (BackgroundCommands commands = services.commands().get()) {
             while (true) {
                 // the lease comes second, because the wait also ends when a replica leaves to replace this node

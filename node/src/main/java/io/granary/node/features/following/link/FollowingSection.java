@@ -14,6 +14,7 @@ import io.granary.node.problem.ProblemReport;
 import io.granary.node.replication.ReplicationLog;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,7 +95,7 @@ final class FollowingSection implements InfoSection {
     /** Why the runner with these links does not keep up; null if it does. */
     @Nullable String problemOfRunner(List<LinkStatus> links) {
         String problem = links.isEmpty() ? runner.problem() : problem(links);
-        return problem == null ? document.problem() : problem;
+        return Stream.of(runner.doubt(), problem, document.problem()).filter(Objects::nonNull).findFirst().orElse(null);
     }
 
     /** Why the first link that does not keep up fails to do so; null if all keep up. */

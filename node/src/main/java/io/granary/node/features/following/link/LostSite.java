@@ -85,7 +85,7 @@ final class LostSite {
         if (site.isActive()) {
             throw Errors.err("This site is the active one already");
         }
-        if (!services.view().get().isMine(Target.home(-1)) || !services.awaitLease()) {
+        if (!services.view().get().isMine(Target.CLUSTER_HOME) || !services.awaitLease()) {
             throw new IOException("This node is not surely the owner of slot 0");
         }
         Round round = ask(site);
@@ -195,7 +195,7 @@ final class LostSite {
     /** The checkpoint of each link, or else what an earlier runner or an earlier copy has stored. */
     private List<Applied> applied(FollowPlan plan, Collection<Link> links) throws IOException {
         List<Applied> all = new ArrayList<>();
-        int home = Target.home(-1);
+        int home = Target.CLUSTER_HOME;
         List<String> names;
         try (StoredLink any = new StoredLink(services.commands().get(), home, "")) {
             names = new ArrayList<>(any.shards());

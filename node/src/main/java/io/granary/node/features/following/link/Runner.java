@@ -214,7 +214,7 @@ public final class Runner implements AutoCloseable {
 
     /** The servers that an earlier runner knew. The one that the plan names may have failed. */
     private List<Server> storedServers(FollowPlan latest, @Nullable State upstream) throws IOException {
-        try (StoredLink only = new StoredLink(services.commands().get(), Target.home(latest.standaloneServer()), "")) {
+        try (StoredLink only = new StoredLink(services.commands().get(), FollowPlan.home(latest.standaloneServer()), "")) {
             return Stream.of(upstream, only.read()).filter(state -> state != null && state.copyNumber() >= latest.firstCopyNumber())
                     .flatMap(state -> state.servers().stream()).toList();
         }
@@ -223,7 +223,7 @@ public final class Runner implements AutoCloseable {
     /** The servers of each shard that an earlier runner followed. */
     private Map<String, List<Server>> storedShards(FollowPlan latest) throws IOException {
         Map<String, List<Server>> shards = new HashMap<>();
-        int home = Target.home(latest.standaloneServer());
+        int home = FollowPlan.home(latest.standaloneServer());
         try (StoredLink all = storedServers(latest.standaloneServer())) {
             for (String name : all.shards()) {
                 try (StoredLink stored = new StoredLink(services.commands().get(), home, name)) {
@@ -255,7 +255,7 @@ public final class Runner implements AutoCloseable {
     }
 
     private StoredLink storedServers(int standaloneServer) {
-        return new StoredLink(services.commands().get(), Target.home(standaloneServer), UPSTREAM);
+        return new StoredLink(services.commands().get(), FollowPlan.home(standaloneServer), UPSTREAM);
     }
 
     /** Ends the links with other names than these, and those that have ended by themselves. */
@@ -270,7 +270,7 @@ public final class Runner implements AutoCloseable {
 
     /** Whether this node is the runner of a plan that is in force. */
     boolean runs(@Nullable FollowPlan latest) {
-        return latest != null && latest.isInForce() && services.view().get().isMine(Target.home(latest.standaloneServer()));
+        return latest != null && latest.isInForce() && services.view().get().isMine(FollowPlan.home(latest.standaloneServer()));
     }
 
     Completeness completeness() {
@@ -328,6 +328,11 @@ public final class Runner implements AutoCloseable {
         UpstreamTopology present = topology;
         String reason = present == null ? reasonToWait : present.problem();
         return reason == null ? failure : reason;
+    }
+
+    /** Why the upstream still refuses writes after a take-over that has failed, or null. */
+    @Nullable String doubt() {
+        return recovery.doubt();
     }
 
     @Override

@@ -107,7 +107,7 @@ final class SiteWatch implements AutoCloseable {
             view.nodes().stream().filter(node -> !node.id().equals(view.myself().id()) && asked.add(node.id()))
                     .forEach(node -> Thread.startVirtualThread(() -> askOwn(node, site)));
         }
-        boolean runs = site != null && view.isMine(Target.home(-1));
+        boolean runs = site != null && view.isMine(Target.CLUSTER_HOME);
         OtherSite present = other;
         if (present != null && (site == null || !runs || !present.pair().equals(site.pair()))) {
             present.close();

@@ -32,7 +32,7 @@ import java.util.function.Function;
  *
  * <p>The runner may also fail during step 5, when only some nodes accept writes. So the decision stays until all nodes know that the
  * cluster has taken over ({@code MarkerUpkeep}). A replica that had no connection in step 4 does not have it, so the next runner also asks
- * the other nodes. For the same reason, the runner ends the plan at another node first ({@code PlanChanges}).
+ * all other nodes. For the same reason, the runner ends the plan at another node first ({@code PlanChanges}).
  *
  * <p>If step 3 has gaps ({@link ShardWrites}), only the operator can keep clients from writing there, and has to say so.
  */
@@ -111,7 +111,7 @@ final class TakeOver {
         boolean full = sides.stream().anyMatch(side -> side.upstream.primary().pausesEverything());
         long begun = services.clock().nanos();
         long late = begun + TimeUnit.MILLISECONDS.toNanos(full ? LAST_CHANGES_IN_FULL_PAUSE_MS : LAST_CHANGES_MS);
-        recovery.needed();
+        boolean clean = recovery.needed(plan);
         try {
             atEach(sides, side -> side.upstream.pause(full ? FULL_PAUSE_MS : PAUSE_MS));
             awaitAll(sides, late);
@@ -122,13 +122,13 @@ final class TakeOver {
             }
             decision.store(plan);
         } catch (IOException | RuntimeException failure) {
-            undo(plan, sides);
+            undo(plan, sides, clean);
             throw failure;
         }
         try {
             decision.complete(plan);
         } catch (CommandException stopped) {
-            undo(plan, sides);
+            undo(plan, sides, true);
             throw stopped;
         }
         return Math.max(full ? FULL_PAUSE_MS : 0, TimeUnit.NANOSECONDS.toMillis(services.clock().nanos() - begun));
@@ -174,12 +174,16 @@ final class TakeOver {
         }
     }
 
-    private void undo(FollowPlan plan, List<Side> sides) {
-        if (closed.getAsBoolean() || !services.view().get().isMine(Target.home(plan.standaloneServer()))) {
+    /** @param certain false if an earlier runner may have taken over */
+    private void undo(FollowPlan plan, List<Side> sides, boolean certain) {
+        if (closed.getAsBoolean() || !services.view().get().isMine(FollowPlan.home(plan.standaloneServer()))) {
             // the next runner does so, and may already have begun another take-over
             return;
         }
         try {
+            if (!certain) {
+                recovery.requireNoTakeOver(plan);
+            }
             atEach(sides, side -> {
                 side.upstream.accept();
                 side.upstream.primary().resume();

@@ -20,15 +20,10 @@ import io.granary.slots.packed.NativeBytes;
 record Target(int standaloneServer, boolean isPart, boolean isStandby, Router router) {
 
     /** The slot of a link's own keys if the cluster gets the copy. */
-    static final int CLUSTER_HOME = 0;
+    static final int CLUSTER_HOME = FollowPlan.home(-1);
 
     Target(FollowPlan plan, UpstreamShard shard) {
         this(plan.standaloneServer(), plan.standaloneServer() < 0 && shard.isPart(), plan.isOfPair(), new Router());
-    }
-
-    /** The slot of a link's own keys. Its owner is the runner. */
-    static int home(int standaloneServer) {
-        return standaloneServer < 0 ? CLUSTER_HOME : StandaloneDatabases.slotOfServer(standaloneServer);
     }
 
     /** The slots whose keys a new copy has. */
@@ -41,7 +36,7 @@ record Target(int standaloneServer, boolean isPart, boolean isStandby, Router ro
     }
 
     int home() {
-        return home(standaloneServer);
+        return FollowPlan.home(standaloneServer);
     }
 
     /** Whether a database belongs to a standalone server that comes along. A link numbers the databases as an RDB does. */

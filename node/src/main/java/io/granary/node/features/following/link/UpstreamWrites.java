@@ -287,7 +287,7 @@ final class UpstreamWrites implements AutoCloseable {
     // ---- the way back
 
     /** Whether a take-over has made the server refuse writes. */
-    private boolean refuses() throws IOException {
+    boolean refuses() throws IOException {
         try {
             return setting(replicas) >= NEVER_ENOUGH;
         } catch (NodeConnection.Refusal _) {

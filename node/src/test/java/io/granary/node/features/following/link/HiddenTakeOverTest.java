@@ -1,0 +1,117 @@
+package io.granary.node.features.following.link;
+
+import static io.granary.node.features.following.link.SourceNode.status;
+import static io.granary.node.kit.OneRequest.ask;
+import static io.granary.node.kit.OneRequest.reply;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.embedded.ClusterPlan;
+import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.Machines;
+import io.granary.slots.kit.Connection;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+
+/** The replica of the runner misses the decision to take over, and is elected. Still, both sides never accept writes. */
+@Tag("system")
+class HiddenTakeOverTest {
+
+    private static final Duration LONG = Duration.ofSeconds(90);
+    private static final Duration POLL = Duration.ofMillis(200);
+    /** After this time, the runner no longer waits for its replica. */
+    private static final int SILENT_MS = 4000;
+    private static final int DELAY_MS = 100;
+
+    private final Machines machines = new Machines();
+
+    @Simulated
+    void theNextRunnerUndoesNothingWhileANodeThatMayAcceptWritesIsHidden() throws IOException {
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 5);
+                Connection operator = Connection.to(cluster.node(0).port())) {
+            EmbeddedNode next = cluster.node(5);
+            beginTakeOver(source, cluster, operator);
+            hide(List.of(cluster.node(0), cluster.node(1)), cluster.nodes());
+            assertThat(operator.frame().text()).contains("\"sourceRefusesWrites\":true");
+
+            await().atMost(LONG).pollInterval(POLL).until(() -> accepts(source) || ask(next, "INFO").contains("may have taken over"));
+            assertThat(accepts(source)).isFalse();
+
+            // the advice of the problem
+            await().atMost(LONG).pollInterval(POLL).until(() -> next.view().ok() && status(next).contains("\"phase\":\"following\""));
+            assertThat(ask(next, "CLUSTER", "FOLLOW", "TAKEOVER")).contains("\"sourceRefusesWrites\":true");
+            heal(cluster);
+            await().atMost(LONG).pollInterval(POLL).until(() -> cluster.nodes().stream().allMatch(HiddenTakeOverTest::hasTakenOver));
+            assertThat(accepts(source)).isFalse();
+        }
+    }
+
+    @Simulated
+    void theRequestOfAReplacedRunnerEndsNoPlan() throws IOException {
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3);
+                Connection operator = Connection.to(cluster.node(0).port())) {
+            EmbeddedNode runner = cluster.node(0);
+            beginTakeOver(source, cluster, operator);
+            // after the handshake and the login, the request is on its way
+            Pause.ms(DELAY_MS * 7 / 2);
+            hide(List.of(runner), cluster.nodes());
+            await().atMost(LONG).pollInterval(POLL).until(() -> accepts(source));
+
+            heal(cluster);
+            source.ask("SET", "late", "value");
+            await().atMost(LONG).pollInterval(POLL).until(() -> runner.isInSync() && !runner.view().myself().isPrimary());
+            assertThat(cluster.nodes()).noneMatch(HiddenTakeOverTest::hasTakenOver);
+            source.awaitEqual(cluster);
+        }
+    }
+
+    /** A cluster with a complete copy, whose runner has lost the connection to its replica. */
+    private EmbeddedCluster follow(SourceNode source, int shards) {
+        EmbeddedCluster cluster = machines.start(ClusterPlan.of(shards, 1, "--enable-debug-command", "yes", "--cluster-node-timeout", "5000"));
+        source.ask("SET", "key", "value");
+        source.followWith(cluster);
+        source.awaitEqual(cluster);
+        hide(List.of(cluster.node(0)), List.of(cluster.node(shards)));
+        Pause.ms(SILENT_MS);
+        return cluster;
+    }
+
+    /** Returns when the runner has decided, and connects to the other nodes. */
+    private void beginTakeOver(SourceNode source, EmbeddedCluster cluster, Connection operator) throws IOException {
+        Thread.startVirtualThread(() -> machines.slowFor(cluster.node(0).port(), 10_000, DELAY_MS));
+        operator.request("CLUSTER", "FOLLOW", "TAKEOVER");
+        await().atMost(LONG).pollInterval(POLL).until(() -> !accepts(source));
+        try (Connection owner = Connection.to(cluster.node(1).port())) {
+            String before = connections(owner);
+            await().atMost(LONG).pollInterval(Duration.ofMillis(5)).until(() -> !connections(owner).equals(before));
+        }
+    }
+
+    private void hide(List<EmbeddedNode> hidden, List<EmbeddedNode> from) {
+        hidden.forEach(one -> from.stream().filter(other -> !hidden.contains(other)).forEach(other -> {
+            machines.cutOneWay(one.port(), other.port());
+            machines.cutOneWay(other.port(), one.port());
+        }));
+    }
+
+    private void heal(EmbeddedCluster cluster) {
+        cluster.nodes().forEach(one -> cluster.nodes().forEach(other -> machines.heal(one.port(), other.port())));
+    }
+
+    private static String connections(Connection node) {
+        return String.valueOf(UpstreamServers.facts(node.ask("INFO", "stats").text()).get("total_connections_received"));
+    }
+
+    private static boolean hasTakenOver(EmbeddedNode node) {
+        return status(node).contains("\"ended\"");
+    }
+
+    private static boolean accepts(SourceNode source) {
+        return reply(source.node().port(), "CONFIG", "GET", "min-replicas-to-write").items().getLast().text().equals("0");
+    }
+}
