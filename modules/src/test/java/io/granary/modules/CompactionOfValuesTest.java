@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compaction moves the values of each type, and no command or snapshot notices it. Freed memory is poisoned. */
+@Tag("system")
 class CompactionOfValuesTest {
 
     private static final long NOW_MS = 1_700_000_000_000L;
@@ -110,7 +111,6 @@ class CompactionOfValuesTest {
     /** Cells of the test lie between those of the values, and are then freed. So each slab of the values is mostly empty. */
     @ParameterizedTest
     @MethodSource("types")
-    @Tag("system")
     void aRoundLeavesNoSlabThatCouldBeFree(Type type) {
         try (InProcess server = WithModules.server(false, NOW_MS)) {
             Keyspace keyspace = server.keyspace();

@@ -11,9 +11,11 @@ import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Events that happen only because time passes: for idle clients, idle keys, expired keys and ends of pauses. */
+@Tag("system")
 class PassingTimeTest {
 
     private final LateClock clock = new LateClock();

@@ -11,8 +11,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 
 /** A node loses its power just after a rewrite, and with it the first lines of its new incremental file. */
+@Tag("system")
 class TornIncrementTest {
 
     private static final int FIRST_LINE_BYTES = 77;

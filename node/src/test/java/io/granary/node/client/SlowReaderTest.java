@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients that request more data than they read. They get all replies in the end, but the node never holds all of them in memory. */
+@Tag("system")
 class SlowReaderTest {
 
     private static final int VALUE_BYTES = 10_000;

@@ -18,11 +18,13 @@ import io.granary.slots.kit.Connection;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The keys of all databases of a cluster are in its files, on its replicas, and move with their slot. */
+@Tag("system")
 class ClusterDatabasesTravelTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

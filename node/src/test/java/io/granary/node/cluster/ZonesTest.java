@@ -9,9 +9,11 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
 import io.granary.slots.kit.Connection;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients learn the availability zone of each node, so that they can read from the nearest one. */
+@Tag("system")
 class ZonesTest {
 
     private static void move(EmbeddedNode node, String zone) {

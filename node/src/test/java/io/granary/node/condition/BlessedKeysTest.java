@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Keys that BLESS protects may fill the memory, and a quarter more than {@code maxmemory}. */
+@Tag("system")
 class BlessedKeysTest {
 
     private static final int KEYS = 500;
@@ -61,7 +62,6 @@ class BlessedKeysTest {
     }
 
     @Test
-    @Tag("system")
     void memoryGroupsDoNotChangeThis() {
         try (LiveServer server = LiveServer.Kind.GRANARY.start(
                         "--maxmemory-policy", "allkeys-lru", "--memory-group", "other pattern other:*");

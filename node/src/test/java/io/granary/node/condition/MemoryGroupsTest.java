@@ -15,11 +15,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Groups of keys share a node, but not their fate when memory is full. */
 @Timeout(300)
+@Tag("system")
 class MemoryGroupsTest {
 
     private static final String VALUE = "v".repeat(1_000);

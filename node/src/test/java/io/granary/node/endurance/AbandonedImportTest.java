@@ -9,7 +9,9 @@ import io.granary.node.slotmigration.SlotMigrations;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 
+@Tag("system")
 class AbandonedImportTest {
 
     /** The target gets the end of the data and the end of the connection at once. It must not become ready after it has cleaned up. */

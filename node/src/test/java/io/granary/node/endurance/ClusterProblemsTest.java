@@ -18,8 +18,10 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /** A node of a cluster says what is wrong with it, its clients suffer just that, and the problem ends with its cause. */
+@Tag("system")
 class ClusterProblemsTest {
 
     private static final int NODE_TIMEOUT_MS = 3000;

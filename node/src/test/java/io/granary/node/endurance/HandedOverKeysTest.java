@@ -16,8 +16,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 
 /** The files of a move's source may still have the keys of the slot. They belong to the target's shard. Slot 3300 has the tag {b}. */
+@Tag("system")
 class HandedOverKeysTest {
 
     private static final String SLOT = "3300";

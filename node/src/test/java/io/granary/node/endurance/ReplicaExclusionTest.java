@@ -12,8 +12,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /** What clients and operators see of {@code cluster-replica-exclusion}. P1 has the slot of the tag {b}, and R1 is its replica. */
+@Tag("system")
 class ReplicaExclusionTest {
 
     private static final int NODE_TIMEOUT_MS = 3000;

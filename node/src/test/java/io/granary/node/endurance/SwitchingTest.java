@@ -17,10 +17,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The moments in which the append-only file is turned on, off or rewritten. */
+@Tag("system")
 class SwitchingTest {
 
     private static final int KEYS = 200;

@@ -20,9 +20,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Primaries that send invalid data. The replica logs the reason, connects again, and keeps its old data. */
+@Tag("system")
 class BadPrimariesTest {
 
     private static final String MARK = "m".repeat(40);

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The data of a replica is the same however the stream is divided into packets, and wherever the connection breaks. */
+@Tag("system")
 class StreamInPiecesTest {
 
     /** An RDB of version 9 without keys and without checksum. */

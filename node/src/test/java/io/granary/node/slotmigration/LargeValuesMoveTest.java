@@ -21,6 +21,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 
 /** Moves values that are larger than the limit of what may wait for a replica or for the target of a move. */
+@Tag("system")
 class LargeValuesMoveTest {
 
     private static final int VALUE_BYTES = 3 << 20;
@@ -105,7 +106,6 @@ class LargeValuesMoveTest {
 
     /** The replica hangs at first, so clients change all values while the source reads the first one. */
     @Simulated
-    @Tag("system")
     void eachTypeMovesWhileItChangesAndTheTargetKeepsItsReplica() throws IOException {
         Set<LargeValue> values = EnumSet.allOf(LargeValue.class);
         try (Move move = new Move()) {

@@ -21,9 +21,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A snapshot can be loaded even if a slot move has delivered only a part of a large value. */
+@Tag("system")
 class ArrivingValuesTest {
 
     private static final int ELEMENTS = 2_000;

@@ -11,8 +11,10 @@ import io.granary.slots.transcript.SampleValues;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 
 /** The types that a snapshot writes or loads in a way of their own if a value is large. */
+@Tag("system")
 class LargeValuesInFilesTest {
 
     private static final int VALUE_BYTES = 2_500_000;

@@ -27,6 +27,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.TestInstance;
  * error, no closed connection, and every request runs once. This holds at the old owner, at the new one, and at a third node.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class StandaloneMoveTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A continuous backup, and the restoration of its seconds. */
+@Tag("system")
 class ContinuousBackupTest {
 
     private static final int TIMEOUT_MS = 20_000;
@@ -195,7 +196,6 @@ class ContinuousBackupTest {
     }
 
     @Simulated
-    @Tag("system")
     void secondsThatAreGivenUpAreReportedOnce() throws IOException {
         try (RunningBackup backup = RunningBackup.of(folder, Address.parse(cluster.node(0).address()))) {
             cluster.node(1).stop();

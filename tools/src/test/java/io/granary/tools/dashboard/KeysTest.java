@@ -23,11 +23,13 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** The browser of keys on three primaries. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class KeysTest {
 
     private static final Access ACCESS = Access.within(5000);

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Backups of a cluster whose slots move. */
 @Tag(StoryPromise.TAG)
+@Tag("system")
 class BackupDuringMoveTest extends EmbeddedStories {
 
     private static final Access ACCESS = Access.within(5000);

@@ -12,9 +12,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code check}, {@code info} and {@code fix} on a cluster of three primaries with a third of the slots each. */
+@Tag("system")
 class CheckVerbTest extends EmbeddedStories {
 
     private String any;

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code bin/granary} as a program calls it. */
+@Tag("system")
 class LauncherTest {
 
     private static final int TIMEOUT_MS = 60_000;
@@ -104,7 +105,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("system")
     void newNodesGetDirectivesAndOthersMustHaveThem() throws IOException {
         int port = NodePorts.next();
         int sentinel = NodePorts.next();
@@ -128,7 +128,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("system")
     void newNodesThatLockOutTheToolAreStoppedAndLeaveOnlyTheirLogs() throws IOException {
         String port = Integer.toString(NodePorts.next());
         try {
@@ -175,7 +174,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("system")
     void shutdownHasNoReplyIfItWorks() throws IOException {
         int port = NodePorts.next();
         try {
@@ -204,7 +202,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("system")
     void newNodesGetTheUserAndThePasswordAndOthersMustHaveOne() throws IOException {
         int port = NodePorts.next(2);
         String password = "pass \"word\" é";
@@ -232,7 +229,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("system")
     void aRuleThatLocksOutTheToolsIsNamedAndCanBeChanged() throws IOException {
         int port = NodePorts.next();
         try {
@@ -281,7 +277,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("system")
     void aCopyOfARunningClusterHasItsData() throws IOException {
         int port = NodePorts.next();
         String copy = folder.resolve("copy-of-data").toString();
@@ -302,7 +297,6 @@ class LauncherTest {
 
     /** The shell runs them as they are printed, in the same folder, here one without {@code bin}. */
     @Test
-    @Tag("system")
     void theSuggestedCommandsRun() throws IOException {
         String port = Integer.toString(NodePorts.next());
         Path data = folder.resolve("else where");

@@ -14,8 +14,10 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
 /** What an operator is told who ends a move, gives it up, or whose old server has failed. */
+@Tag("system")
 class StopFollowingTest {
 
     private static final int TIMEOUT_MS = 30_000;

@@ -30,10 +30,12 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A slot takes the keys of all its databases along, or stays where it is. */
+@Tag("system")
 final class SeveralDatabasesTest {
 
     private static final Access ACCESS = Access.within(10_000);

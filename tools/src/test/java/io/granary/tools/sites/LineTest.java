@@ -7,8 +7,10 @@ import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import java.time.Duration;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 
 /** The faults of two sites have their effects. Otherwise the tests that use them would prove nothing. */
+@Tag("system")
 class LineTest extends TwoSites {
 
     private static final int BYTES = 100_000;

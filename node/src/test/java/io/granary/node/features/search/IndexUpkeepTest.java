@@ -14,9 +14,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a node does for indexes while it has time, and what FT.INFO tells meanwhile. */
+@Tag("system")
 class IndexUpkeepTest {
 
     private static final int KEYS = 2500;

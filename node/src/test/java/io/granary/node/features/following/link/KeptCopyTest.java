@@ -22,6 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 
 /** Whatever happens to the followed server, the cluster keeps its keys until it has all new ones, and takes over only with all of them. */
+@Tag("system")
 class KeptCopyTest {
 
     private static final int KEYS = 20;
@@ -103,7 +104,6 @@ class KeptCopyTest {
 
     /** As with pods without volumes: only the first address leads to the new cluster. */
     @Simulated
-    @Tag("system")
     void aClusterThatIsCreatedAnewReplacesTheKeysOnlyIfTheOperatorSaysSo() {
         server = EmbeddedCluster.start(2, "--repl-diskless-sync-delay", "0");
         source = server.node(0);
@@ -194,7 +194,6 @@ class KeptCopyTest {
     }
 
     @Simulated
-    @Tag("system")
     void aPromotedReplicaPreventsTheTakeOverAlsoAfterItWasForgotten() {
         follow();
         try (EmbeddedCluster other = server("--replicaof", "127.0.0.1 " + source.port())) {
