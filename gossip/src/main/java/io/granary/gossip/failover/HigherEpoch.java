@@ -32,7 +32,7 @@ public final class HigherEpoch {
         this.messages = messages;
     }
 
-    /** Asks the voters for a greater config epoch, or asks again those that have not answered. */
+    /** Asks the voters for a greater config epoch. Only {@link #tick} asks again: an answer may lead here, and questions would multiply. */
     public void want() {
         if (confirmation == null) {
             reserved = Math.max(state.currentEpoch, state.greatestConfigEpoch()) + 1;
@@ -41,8 +41,8 @@ public final class HigherEpoch {
             state.changedDurably();
             contested = false;
             confirmation = new QuorumConfirmation(state, messages, state.currentEpoch);
+            confirmation.ask();
         }
-        confirmation.ask();
     }
 
     /** The epoch is no longer needed. */

@@ -1,5 +1,7 @@
 package io.granary.gossip.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.granary.gossip.OperatorRequest;
 import io.granary.slots.tier.Seeds;
 import java.util.stream.LongStream;
@@ -17,6 +19,7 @@ final class JoinSimulationTest {
     private static final int SEEDS_OF_A_BUILD = 20;
     private static final int FOUNDERS = 3;
     private static final long ASK_MS = 200;
+    private static final int MESSAGES_MAX = 5000;
 
     static LongStream seeds() {
         return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
@@ -40,6 +43,18 @@ final class JoinSimulationTest {
         }
         chaos.mend();
         simulation.awaitAgreement(90_000 + 10 * nodeTimeoutMs);
+    }
+
+    /** Each message of a node with the same epoch shows the collision again. It must not begin a question to all voters each time. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void primariesWithEqualEpochsPartWithFewMessages(long seed) {
+        Simulation simulation = new Simulation(seed);
+        simulation.start(7, 2000);
+        simulation.form();
+        simulation.runUntil(() -> simulation.network().messages() > MESSAGES_MAX, 1000);
+        assertThat(simulation.network().messages()).isLessThanOrEqualTo(MESSAGES_MAX);
+        simulation.awaitAgreement(60_000);
     }
 
     /** Meets the first node while this one is alone, again and again. */
