@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,8 +84,12 @@ public record FollowState(String source, String phase, boolean tls, String user,
         return links.stream().anyMatch(link -> link.lagMs() < 0) ? -1 : links.stream().mapToLong(Link::lagMs).max().orElse(-1);
     }
 
-    /** The reasons why links stand still, or why there are none. */
+    /** The reasons why links stand still or why there are none, and why the old server refuses writes. */
     public List<String> problems() {
+        return Stream.concat(Stream.ofNullable(document.path("refusal").textValue()), problemsOfLinks().stream()).toList();
+    }
+
+    private List<String> problemsOfLinks() {
         String problem = document.path("problem").asText("");
         return links.isEmpty() && !problem.isEmpty() && !problem.equals("null") ? List.of(problem) : links.stream().filter(link -> !link.problem().isEmpty()).map(link -> link.source() + ": " + link.problem()).toList();
     }

@@ -122,7 +122,7 @@ public final class PlanChanges {
                 .toArray(String[]::new);
     }
 
-    /** Sends a request to all other nodes, and does the same here as soon as another owner of slots has agreed. */
+    /** Sends a request to the other owners of slots. As soon as one has agreed, it goes to the other nodes, and this node does the same. */
     private boolean atAllNodes(Runnable here, String... request) {
         ClusterView cluster = view.get();
         long lateNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(END_MS);
@@ -131,12 +131,14 @@ public final class PlanChanges {
         if (others.stream().allMatch(node -> cluster.ownedBy(node).isEmpty())) {
             known.complete(true);
         }
+        known.completeOnTimeout(false, END_MS, TimeUnit.MILLISECONDS);
         List<Thread> threads = others.stream().map(node -> Thread.startVirtualThread(() -> {
-            if (orderAt(node, lateNanos, request) && !cluster.ownedBy(node).isEmpty()) {
+            boolean owns = !cluster.ownedBy(node).isEmpty();
+            if ((owns || known.join()) && orderAt(node, lateNanos, request) && owns) {
                 known.complete(true);
             }
         })).toList();
-        if (!known.completeOnTimeout(false, END_MS, TimeUnit.MILLISECONDS).join()) {
+        if (!known.join()) {
             return false;
         }
         here.run();

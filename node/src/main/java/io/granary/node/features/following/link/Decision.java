@@ -3,9 +3,11 @@ package io.granary.node.features.following.link;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.link.StoredLink.State;
+import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.slots.command.CommandException;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -40,9 +42,30 @@ final class Decision {
         return new StoredLink(commands, FollowPlan.home(plan.standaloneServer()), NAME);
     }
 
-    void store(FollowPlan plan) throws IOException {
+    /** @param refusing the servers of the upstream that refuse writes now */
+    void store(FollowPlan plan, List<Server> refusing) throws IOException {
+        write(plan, new State(plan.firstCopyNumber(), "", 0, 0, refusing));
+    }
+
+    private void write(FollowPlan plan, State state) throws IOException {
         try (StoredLink stored = stored(services.commands().get(), plan)) {
-            stored.write(new State(plan.firstCopyNumber(), "", 0, 0, List.of()));
+            stored.write(state);
+        }
+    }
+
+    /** For a new runner: another one, which had missed the decision, may have let the upstream accept writes again. */
+    void revokeIfUndone(FollowPlan plan) throws IOException {
+        State found = find(plan);
+        AtomicBoolean undone = new AtomicBoolean();
+        Parallel.atEach(found == null ? List.of() : found.servers(), services.faults(), server -> {
+            try (UpstreamWrites upstream = new UpstreamWrites(server, plan, services)) {
+                undone.compareAndSet(false, !upstream.refuses());
+            } catch (IOException _) {
+                // the cluster can take over from a server that has failed
+            }
+        });
+        if (undone.get()) {
+            write(plan, new State(0, "", 0, 0, List.of()));
         }
     }
 
@@ -77,13 +100,17 @@ final class Decision {
      * Fails if this node is not the runner of the plan any more. It must then leave the upstream alone, which may have to refuse writes.
      */
     boolean isStored(FollowPlan plan) throws IOException {
+        return find(plan) != null;
+    }
+
+    private @Nullable State find(FollowPlan plan) throws IOException {
         try (StoredLink stored = stored(services.commands().get(), plan)) {
             State found = stored.read();
             // checked second, because the decision is deleted when the plan has ended
             if (!plan.equals(inForce.get())) {
                 throw new IOException("this node no longer follows the source");
             }
-            return found != null && found.copyNumber() == plan.firstCopyNumber();
+            return found != null && found.copyNumber() == plan.firstCopyNumber() ? found : null;
         }
     }
 }

@@ -109,6 +109,7 @@ final class LinkReports {
                 .put("standaloneServer", latest.standaloneServer() + 1L)
                 .put("phase", phase)
                 .put("problem", runner.problem())
+                .put("refusal", runner.doubt())
                 .put("links", links.stream().map(link -> link.json(myself)).toList())
                 .toString();
     }

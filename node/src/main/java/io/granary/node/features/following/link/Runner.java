@@ -39,6 +39,7 @@ public final class Runner implements AutoCloseable {
     private final Completeness completeness;
     private final TakeOver takeOver;
     private final TakeOverRecovery recovery;
+    private final UndoCheck undoCheck;
     private final Signal news = new Signal();
     private final Thread thread = Thread.ofPlatform().daemon().name("follow").unstarted(this::run);
     /** Held while links begin or end. */
@@ -74,8 +75,9 @@ public final class Runner implements AutoCloseable {
         this.folder = new Folder(disk, folder);
         completeness = new Completeness(services);
         Decision decision = new Decision(services, inForce, end, () -> closed);
-        recovery = new TakeOverRecovery(services, decision, () -> closed);
-        takeOver = new TakeOver(services, decision, recovery, () -> closed);
+        undoCheck = new UndoCheck(services);
+        recovery = new TakeOverRecovery(services, decision, undoCheck, () -> closed);
+        takeOver = new TakeOver(services, decision, recovery, undoCheck, () -> closed);
         wantedNanos = services.clock().nanos();
     }
 
@@ -332,7 +334,7 @@ public final class Runner implements AutoCloseable {
 
     /** Why the upstream still refuses writes after a take-over that has failed, or null. */
     @Nullable String doubt() {
-        return recovery.doubt();
+        return undoCheck.doubt(plan);
     }
 
     @Override

@@ -171,6 +171,11 @@ final class ShardWrites implements AutoCloseable {
         }
     }
 
+    /** The servers that {@link #refuse} changes. */
+    List<Server> refusing() {
+        return servers.stream().filter(UpstreamWrites::canRefuse).map(UpstreamWrites::server).toList();
+    }
+
     /** Ends the pause, and fails unless the primary refuses a plain write and a script. */
     void proveRefusal() throws IOException {
         primary.resume();

@@ -32,7 +32,7 @@ import java.util.function.Function;
  *
  * <p>The runner may also fail during step 5, when only some nodes accept writes. So the decision stays until all nodes know that the
  * cluster has taken over ({@code MarkerUpkeep}). A replica that had no connection in step 4 does not have it, so the next runner also asks
- * all other nodes. For the same reason, the runner ends the plan at another node first ({@code PlanChanges}).
+ * the other nodes ({@link UndoCheck}). For the same reason, the runner ends the plan at another node first ({@code PlanChanges}).
  *
  * <p>If step 3 has gaps ({@link ShardWrites}), only the operator can keep clients from writing there, and has to say so.
  */
@@ -50,16 +50,18 @@ final class TakeOver {
     private final LinkServices services;
     private final Decision decision;
     private final TakeOverRecovery recovery;
+    private final UndoCheck check;
     private final BooleanSupplier closed;
 
     /** A link and its upstream. */
     private record Side(Link link, ShardWrites upstream) {}
 
     /** @param closed whether this node stops */
-    TakeOver(LinkServices services, Decision decision, TakeOverRecovery recovery, BooleanSupplier closed) {
+    TakeOver(LinkServices services, Decision decision, TakeOverRecovery recovery, UndoCheck check, BooleanSupplier closed) {
         this.services = services;
         this.decision = decision;
         this.recovery = recovery;
+        this.check = check;
         this.closed = closed;
     }
 
@@ -120,7 +122,7 @@ final class TakeOver {
             if (provable) {
                 atEach(sides, side -> side.upstream.proveRefusal());
             }
-            decision.store(plan);
+            decision.store(plan, sides.stream().flatMap(side -> side.upstream.refusing().stream()).toList());
         } catch (IOException | RuntimeException failure) {
             undo(plan, sides, clean);
             throw failure;
@@ -182,7 +184,7 @@ final class TakeOver {
         }
         try {
             if (!certain) {
-                recovery.requireNoTakeOver(plan);
+                check.run(plan);
             }
             atEach(sides, side -> {
                 side.upstream.accept();

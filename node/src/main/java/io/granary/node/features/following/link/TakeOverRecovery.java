@@ -7,7 +7,6 @@ import io.granary.node.features.following.FollowedCommand;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.NodeConnection;
 import io.granary.slots.command.CommandException;
-import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -17,12 +16,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Completes or undoes a {@link TakeOver} that has failed, also one of an earlier runner.
- *
- * <p>A replica may be elected although it has missed the decision. So a runner undoes what it has not begun only if all nodes confirm that the plan is
- * in force, and that they take no order from a former runner. It does not need the former runner itself, which accepts writes only after another node.
- */
+/** Completes or undoes a {@link TakeOver} that has failed, also one of an earlier runner. */
 final class TakeOverRecovery {
 
     private static final long ASK_AGAIN_NANOS = 20_000_000;
@@ -30,6 +24,7 @@ final class TakeOverRecovery {
 
     private final LinkServices services;
     private final Decision decision;
+    private final UndoCheck check;
     private final BooleanSupplier closed;
 
     /** Held during a take-over, and during a recovery. */
@@ -38,16 +33,14 @@ final class TakeOverRecovery {
     /** The plan whose upstreams accept writes, as far as a take-over is concerned. */
     private volatile @Nullable FollowPlan clean;
 
-    /** Why the upstream must go on refusing writes, or null. */
-    private volatile @Nullable String doubt;
-
     /** The last reason why {@link #settle} has failed. Guarded by {@link #turn}. */
     private String logged = "";
 
     /** @param closed whether this node stops */
-    TakeOverRecovery(LinkServices services, Decision decision, BooleanSupplier closed) {
+    TakeOverRecovery(LinkServices services, Decision decision, UndoCheck check, BooleanSupplier closed) {
         this.services = services;
         this.decision = decision;
+        this.check = check;
         this.closed = closed;
     }
 
@@ -83,7 +76,8 @@ final class TakeOverRecovery {
      */
     @Nullable String reasonToWait(FollowPlan plan) throws IOException {
         clean = null;
-        doubt = null;
+        check.forget();
+        decision.revokeIfUndone(plan);
         if (decision.isStored(plan)) {
             beginToSettle(plan, List.of());
             return "the cluster is taking over";
@@ -127,44 +121,6 @@ final class TakeOverRecovery {
         }
     }
 
-    /** Fails if a node may have taken over, or may still do so. */
-    void requireNoTakeOver(FollowPlan plan) throws IOException {
-        ClusterView view = services.view().get();
-        List<NodeView> silent = new CopyOnWriteArrayList<>();
-        Parallel.atEach(view.nodes().stream().filter(node -> !node.id().equals(view.myself().id())).toList(), services.faults(), node -> {
-            if (!confirms(node, view.myself(), plan)) {
-                silent.add(node);
-            }
-        });
-        List<NodeView> former = silent.stream().filter(node -> node.isPrimary() && node.shard().equals(view.myself().shard())).toList();
-        if (former.size() == 1) {
-            silent.removeAll(former);
-        }
-        String reason = silent.stream().map(NodeView::address).sorted().findFirst().map(address -> "the server refuses writes, because " + address
-                + " may have taken over, and does not answer. Start or remove this node, or repeat granary take-over").orElse(null);
-        doubt = reason;
-        if (reason != null) {
-            throw new IOException(reason);
-        }
-    }
-
-    private boolean confirms(NodeView node, NodeView runner, FollowPlan plan) {
-        try (NodeConnection connection = services.nodes().open(node)) {
-            connection.order(ANSWER_MS, "CLUSTER", "FOLLOW", "RUNNER", runner.id().toString());
-            return true;
-        } catch (NodeConnection.Refusal refusal) {
-            // release 0.2 does not know the question
-            return refusal.text().equals(Errors.SYNTAX.text()) && !hasNoPlan(node, plan);
-        } catch (IOException _) {
-            return false;
-        }
-    }
-
-    /** Why this runner does not let the upstream accept writes again, or null. */
-    @Nullable String doubt() {
-        return doubt;
-    }
-
     /**
      * Completes or undoes what another runner has begun. Called once a second by the runner.
      *
@@ -191,17 +147,19 @@ final class TakeOverRecovery {
                 decision.complete(plan);
                 return;
             }
+            boolean checked = false;
             for (List<Server> shard : upstreams) {
                 try (ShardWrites upstream = new ShardWrites(shard.getFirst(), plan, services)) {
-                    upstream.findReplicasToRepair(shard);
-                    if (upstream.primary().refuses()) {
-                        requireNoTakeOver(plan);
+                    if (!checked && upstream.primary().refuses()) {
+                        check.run(plan);
+                        checked = true;
                     }
+                    upstream.findReplicasToRepair(shard);
                     upstream.accept();
                 }
             }
             clean = plan;
-            doubt = null;
+            check.forget();
         } catch (IOException reason) {
             String text = "The followed server may still refuse writes after an earlier take-over: " + reason.getMessage();
             if (!text.equals(logged)) {

@@ -2,6 +2,7 @@ package io.granary.node.features.following.link;
 
 import static io.granary.node.features.following.link.SourceNode.status;
 import static io.granary.node.kit.OneRequest.ask;
+import static io.granary.node.kit.OneRequest.cli;
 import static io.granary.node.kit.OneRequest.reply;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -39,8 +40,9 @@ class HiddenTakeOverTest {
             hide(List.of(cluster.node(0), cluster.node(1)), cluster.nodes());
             assertThat(operator.frame().text()).contains("\"sourceRefusesWrites\":true");
 
-            await().atMost(LONG).pollInterval(POLL).until(() -> accepts(source) || ask(next, "INFO").contains("may have taken over"));
+            await().atMost(LONG).pollInterval(POLL).until(() -> accepts(source) || status(next).contains("may have taken over"));
             assertThat(accepts(source)).isFalse();
+            assertThat(ask(next, "INFO")).contains("following_up:0", "may have taken over");
 
             // the advice of the problem
             await().atMost(LONG).pollInterval(POLL).until(() -> next.view().ok() && status(next).contains("\"phase\":\"following\""));
@@ -67,6 +69,25 @@ class HiddenTakeOverTest {
             await().atMost(LONG).pollInterval(POLL).until(() -> runner.isInSync() && !runner.view().myself().isPrimary());
             assertThat(cluster.nodes()).noneMatch(HiddenTakeOverTest::hasTakenOver);
             source.awaitEqual(cluster);
+        }
+    }
+
+    @Simulated
+    void aDecisionThatWasUndoneIsNotCompletedLater() throws IOException {
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3);
+                Connection operator = Connection.to(cluster.node(0).port())) {
+            EmbeddedNode runner = cluster.node(0);
+            beginTakeOver(source, cluster, operator);
+            hide(List.of(runner), cluster.nodes());
+            await().atMost(LONG).pollInterval(POLL).until(() -> accepts(source));
+
+            cluster.node(3).stop();
+            heal(cluster);
+            await().atMost(LONG).pollInterval(POLL).until(() -> !runner.view().myself().isPrimary());
+            source.ask("SET", "late", "value");
+            assertThat(ask(runner, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+            await().atMost(LONG).pollInterval(POLL).until(() -> hasTakenOver(runner) || cli(runner, "GET", "late").contains("value"));
+            assertThat(hasTakenOver(runner)).isFalse();
         }
     }
 
