@@ -62,6 +62,9 @@ final class Import implements StreamSource {
 
     /** Whether the stream has changed a key. Empty slots need no room. Used on the connection's event loop. */
     private boolean changed;
+    /** The ends of the log before and after the last question to the replicas. Used on the connection's event loop. */
+    private long beforeQuestion;
+    private long afterQuestion;
 
     // Changed with the monitor held.
     private volatile Phase phase = Phase.PREPARING;
@@ -280,10 +283,13 @@ final class Import implements StreamSource {
             then.run();
             return;
         }
-        long offset = services.replicas().offset();
-        // The question extends the log. If each round asked, each round would wait for an fsync, and none would be quick.
+        // The question extends the log. If each round waited for the last question, each would wait for an fsync, and none would be quick.
+        long end = services.replicas().offset();
+        long offset = end == afterQuestion ? beforeQuestion : end;
         if (!services.replicas().acknowledgements().allReached(offset) || !services.gate().get().makeSafe(offset)) {
             services.replicas().acknowledgements().ask();
+            beforeQuestion = offset;
+            afterQuestion = services.replicas().offset();
         }
         awaitSafe(offset, onDisk, services.clock().nanos(), patienceNanos, then);
     }

@@ -186,7 +186,8 @@ class ClusterProblemsTest {
         awaitNoProblem();
     }
 
-    @Simulated
+    /** The target's disk is slow. In some seeds, its own questions to its replicas then arrive between two syncs, and must not delay the grant. */
+    @Simulated(seeds = 15)
     void aMoveIsAProblemOnlyWhileItDoesNotEnd() {
         String slot = Integer.toString(DurableCluster.SLOT);
         assertThat(primary.accepts("CLUSTER", "SETSLOT", slot, "MIGRATING", cluster.p2.id().hex())).isTrue();
