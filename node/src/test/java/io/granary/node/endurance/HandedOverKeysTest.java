@@ -4,6 +4,7 @@ import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.gossip.MessageType;
 import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
@@ -147,8 +148,8 @@ class HandedOverKeysTest {
     private void bringKeyBackBeforeReplicaHearsOfMove(boolean fullSync) {
         EmbeddedNode replica = startWithReplica();
         cluster.nodes().forEach(node -> machines.cutOneWay(node.port(), replica.port()));
-        // the source would answer a ping during the move with the new owner, and the replica sends no ping while it waits for an answer
-        await().until(() -> replica.view().node(source.id()).pingSentMs() != 0);
+        // the source answers each ping with the new owner
+        assertThat(ask(replica, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", Integer.toString(MessageType.UPDATE.code()))).isEqualTo("OK");
         move(source, target);
         ask(source, "CLIENT", "KILL", "TYPE", "replica");
         bringKeyBack();
@@ -158,6 +159,7 @@ class HandedOverKeysTest {
         machines.heal(source.port(), replica.port());
         Pause.ms(SETTLE_MS);
         assertThat(replica.view().isOfMyShard(3300)).isTrue();
+        assertThat(ask(replica, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", "-1")).isEqualTo("OK");
         cluster.nodes().forEach(node -> machines.heal(node.port(), replica.port()));
         assertThatKeyStaysAfterPromotion(replica);
     }
