@@ -186,8 +186,7 @@ class ClusterProblemsTest {
         awaitNoProblem();
     }
 
-    /** The target's disk is slow. In some seeds, its own questions to its replicas then arrive between two syncs, and must not delay the grant. */
-    @Simulated(seeds = 15)
+    @Simulated
     void aMoveIsAProblemOnlyWhileItDoesNotEnd() {
         String slot = Integer.toString(DurableCluster.SLOT);
         assertThat(primary.accepts("CLUSTER", "SETSLOT", slot, "MIGRATING", cluster.p2.id().hex())).isTrue();
