@@ -92,6 +92,7 @@ class NewerServersDifferentialTest {
                 : text;
     }
 
+    /** Redis and Granary limit the ENTRIESREAD of a group to the entries of the stream, and Valkey does not. */
     @ParameterizedTest
     @EnumSource
     void requestsForAllCommandsAreAnsweredAsByNewerServers(NewerServer program) {
@@ -100,7 +101,7 @@ class NewerServersDifferentialTest {
             SharedCommands commands = SharedCommands.with(DataCommands.FAMILIES, other, SKIPPED);
             for (long seed : Seeds.of(60, 1000)) {
                 List<String> requests = Stream.concat(commands.requests(seed, REQUESTS).stream(), commands.questions().stream())
-                        .filter(COMPARABLE).toList();
+                        .filter(COMPARABLE).filter(request -> program != NewerServer.VALKEY || !request.contains(" ENTRIESREAD ")).toList();
                 if (difference(requests, other, granary) != null) {
                     List<String> shrunk = Shrinking.of(requests, less -> difference(less, other, granary) != null);
                     fail("seed " + seed + ":\n> " + String.join("\n> ", shrunk) + "\n" + difference(shrunk, other, granary));
