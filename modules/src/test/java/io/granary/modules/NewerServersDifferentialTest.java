@@ -70,7 +70,10 @@ class NewerServersDifferentialTest {
                 continue;
             }
             Frame received = granary.ask(CommandLine.split(request));
-            if (!text(request, expected).equals(text(request, received))) {
+            // Valkey checks the conditions of HSETEX before its time; Redis and Granary check the time first
+            boolean timeFirst = request.startsWith("hsetex ") && CliText.of(expected).equals("(integer) 0")
+                    && received.isError() && received.text().startsWith("ERR invalid expire time");
+            if (!timeFirst && !text(request, expected).equals(text(request, received))) {
                 return new Difference(request, CliText.of(expected), CliText.of(received));
             }
         }
