@@ -287,7 +287,8 @@ class LargeValuesTest {
         long seed = Seeds.ofRow(row);
         try (Fixture fixture = new Fixture(clustered, DATABASES)) {
             Run run = new Run(fixture, seed);
-            for (int i = 0; i < OPERATIONS; i++) {
+            // a seed may need more operations until each of these events has happened
+            for (int i = 0; i < OPERATIONS || i < 20 * OPERATIONS && (run.completed == 0 || run.aborted == 0 || run.evicted == 0); i++) {
                 try {
                     run.operate();
                 } catch (AssertionError | RuntimeException e) {
