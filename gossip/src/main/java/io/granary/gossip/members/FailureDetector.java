@@ -264,10 +264,11 @@ public final class FailureDetector {
 
     /**
      * Marks a suspected node as FAIL if a majority agrees. A primary that says that it has lost data counts as a reporter
-     * against itself, since a small cluster may have no other voter.
+     * against itself, since a small cluster may have no other voter. That report expires like any other.
      */
     private void failIfAgreed(Node node) {
-        int needed = state.quorum() - (state.myself.isVoter() ? 1 : 0) - (node.behind && node.isVoter() ? 1 : 0);
+        boolean reportsItself = node.behind && node.isVoter() && state.nowMs - node.dataReceivedMs <= state.settings.nodeTimeoutMs() * VALIDITY;
+        int needed = state.quorum() - (state.myself.isVoter() ? 1 : 0) - (reportsItself ? 1 : 0);
         // This runs for each report, so the reports are checked one by one only if there may be enough.
         if (!node.is(NodeFlag.PFAIL) || node.failureReports.size() < needed || reports(node) < needed) {
             return;
