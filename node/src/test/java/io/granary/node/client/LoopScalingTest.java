@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * test prints the figures for docs/internals/adr/0001.
  */
 @Tag("soak")
+@Tag("optimized")
 class LoopScalingTest {
 
     private static final int KEYS = 200_000;
