@@ -53,18 +53,21 @@ final class Decision {
         }
     }
 
-    /** For a new runner: another one, which had missed the decision, may have let the upstream accept writes again. */
-    void revokeIfUndone(FollowPlan plan) throws IOException {
+    /**
+     * For a new runner: another one, which had missed the decision, may have let the upstream accept writes again. So the decision stays only
+     * if each server answers that it still refuses them. To revoke it is always safe, because a runner may also have missed it.
+     */
+    void revokeUnlessConfirmed(FollowPlan plan) throws IOException {
         State found = find(plan);
-        AtomicBoolean undone = new AtomicBoolean();
+        AtomicBoolean doubted = new AtomicBoolean();
         Parallel.atEach(found == null ? List.of() : found.servers(), services.faults(), server -> {
             try (UpstreamWrites upstream = new UpstreamWrites(server, plan, services)) {
-                undone.compareAndSet(false, !upstream.refuses());
+                doubted.compareAndSet(false, !upstream.refuses());
             } catch (IOException _) {
-                // the cluster can take over from a server that has failed
+                doubted.set(true);
             }
         });
-        if (undone.get()) {
+        if (doubted.get()) {
             write(plan, new State(0, "", 0, 0, List.of()));
         }
     }

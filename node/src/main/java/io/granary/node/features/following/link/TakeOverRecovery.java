@@ -77,7 +77,7 @@ final class TakeOverRecovery {
     @Nullable String reasonToWait(FollowPlan plan) throws IOException {
         clean = null;
         check.forget();
-        decision.revokeIfUndone(plan);
+        decision.revokeUnlessConfirmed(plan);
         if (decision.isStored(plan)) {
             beginToSettle(plan, List.of());
             return "the cluster is taking over";

@@ -11,7 +11,9 @@ import io.granary.node.embedded.ClusterPlan;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.Machines;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -28,6 +30,8 @@ class HiddenTakeOverTest {
     /** After this time, the runner no longer waits for its replica. */
     private static final int SILENT_MS = 4000;
     private static final int DELAY_MS = 100;
+    /** Longer than a runner waits for a server. */
+    private static final int CUT_MS = 40_000;
 
     private final Machines machines = new Machines();
 
@@ -74,8 +78,33 @@ class HiddenTakeOverTest {
 
     @Simulated
     void aDecisionThatWasUndoneIsNotCompletedLater() throws IOException {
-        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3);
-                Connection operator = Connection.to(cluster.node(0).port())) {
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
+            EmbeddedNode runner = missTheUndo(source, cluster);
+            assertThat(ask(runner, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+            await().atMost(LONG).pollInterval(POLL).until(() -> hasTakenOver(runner) || cli(runner, "GET", "late").contains("value"));
+            assertThat(hasTakenOver(runner)).isFalse();
+        }
+    }
+
+    @Simulated
+    void aDecisionIsNotCompletedWhileTheOldServerCannotBeAsked() throws IOException {
+        Host old = Simulation.newHost("old");
+        old.enter();
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
+            EmbeddedNode runner = missTheUndo(source, cluster);
+            machines.of(runner).host().cutTowards(old);
+            assertThat(ask(runner, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
+            Pause.ms(CUT_MS);
+            machines.of(runner).host().healTowards(old);
+
+            await().atMost(LONG).pollInterval(POLL).until(() -> hasTakenOver(runner) || cli(runner, "GET", "late").contains("value"));
+            assertThat(hasTakenOver(runner)).isFalse();
+        }
+    }
+
+    /** Returns the first runner, which still has its decision. The second one has undone it and failed, and the server has a new key. */
+    private EmbeddedNode missTheUndo(SourceNode source, EmbeddedCluster cluster) throws IOException {
+        try (Connection operator = Connection.to(cluster.node(0).port())) {
             EmbeddedNode runner = cluster.node(0);
             beginTakeOver(source, cluster, operator);
             hide(List.of(runner), cluster.nodes());
@@ -85,9 +114,7 @@ class HiddenTakeOverTest {
             heal(cluster);
             await().atMost(LONG).pollInterval(POLL).until(() -> !runner.view().myself().isPrimary());
             source.ask("SET", "late", "value");
-            assertThat(ask(runner, "CLUSTER", "FAILOVER", "TAKEOVER")).isEqualTo("OK");
-            await().atMost(LONG).pollInterval(POLL).until(() -> hasTakenOver(runner) || cli(runner, "GET", "late").contains("value"));
-            assertThat(hasTakenOver(runner)).isFalse();
+            return runner;
         }
     }
 
