@@ -97,6 +97,7 @@ public enum ProblemCode {
     SHARED_STATE_REFUSED("Change the shared value, or the node that cannot use it"),
     /** Its facts are {@code keys} and {@code bytes}. */
     KEYS_FLUSHED("If this was a mistake, bring the keys back with granary undo"),
+    /** Its facts are {@code source}, and {@code refusal}: 1 if the old server refuses writes after a take-over that has failed. */
     FOLLOWING_STALLED("Correct what the cause names, or end the following"),
     /** The node of the problem does not tell its standalone and Sentinel ports. */
     SENTINEL_PORTS("Upgrade the other node, and allow masteruser the command CLUSTER PORTS"),

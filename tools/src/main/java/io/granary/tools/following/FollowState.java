@@ -86,7 +86,9 @@ public record FollowState(String source, String phase, boolean tls, String user,
 
     /** The reasons why links stand still or why there are none, and why the old server refuses writes. */
     public List<String> problems() {
-        return Stream.concat(Stream.ofNullable(document.path("refusal").textValue()), problemsOfLinks().stream()).toList();
+        Stream<String> refusal = Stream.ofNullable(document.path("refusal").textValue())
+                .map(cause -> cause + ". Bring this node back, or repeat granary take-over");
+        return Stream.concat(refusal, problemsOfLinks().stream()).toList();
     }
 
     private List<String> problemsOfLinks() {

@@ -6,12 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Simulated;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -122,6 +124,28 @@ class StopFollowingTest {
         Run.expecting(0, "following", any, "--stop", "--yes");
         Run.expecting(0, "check", any);
         assertThat(metrics()).contains("granary_").doesNotContain("granary_following");
+    }
+
+    /** The refusal stands for a take-over whose runner has failed. The next runner cannot know whether the dead node has taken over. */
+    @Simulated
+    void theAdviceForATakeOverThatCannotBeUndoneCompletesIt() throws IOException {
+        Run.expecting(0, "following", any, "--stop", "--yes");
+        try (EmbeddedCluster large = EmbeddedCluster.startWithReplicas(3, 1)) {
+            String next = large.node(3).address();
+            Run.expecting(0, "follow", old, next);
+            large.node(4).stop();
+            OneRequest.ask(server.node(0), "CONFIG", "SET", "min-replicas-to-write", "1000000");
+            OneRequest.ask(large.node(3), "CLUSTER", "FAILOVER");
+
+            String cause = "the old server still refuses writes, because " + large.node(4).address() + " may have taken over";
+            String line = await().until(() -> Run.of("status", next).out().lines().filter(each -> each.contains(cause)).findFirst(),
+                    Optional::isPresent).orElseThrow();
+            assertThat(line).contains("cannot undo a take-over from " + old).doesNotContain("--stop");
+            assertThat(Run.expecting(ExitCode.UNHEALTHY, "following", next).err()).contains(cause, "repeat granary take-over");
+
+            Run.following(line);
+            assertThat(OneRequest.ask(large.node(2), "GETSET", "key", "new")).isEqualTo("value");
+        }
     }
 
     private String metrics() throws IOException {

@@ -87,8 +87,10 @@ final class FollowingSection implements InfoSection {
         String problem = plan == null || !runner.runs(plan) ? null : problemOfRunner(runner.links().stream().map(Link::status).toList());
         if (plan != null && !plan.isOfPair() && problem != null) {
             String source = plan.host() + ":" + plan.port();
-            report.add(Problem.of(ProblemCode.FOLLOWING_STALLED, Effect.AT_RISK,
-                    "does not keep up with " + source + ", which the cluster follows: " + problem).fact("source", source));
+            boolean refusal = problem.equals(runner.doubt());
+            String cause = refusal ? "cannot undo a take-over from " + source : "does not keep up with " + source + ", which the cluster follows";
+            report.add(Problem.of(ProblemCode.FOLLOWING_STALLED, Effect.AT_RISK, cause + ": " + problem)
+                    .fact("source", source).fact("refusal", refusal ? 1 : 0));
         }
     }
 

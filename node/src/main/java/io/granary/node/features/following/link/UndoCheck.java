@@ -47,7 +47,7 @@ final class UndoCheck {
             }
         });
         Doubt found = failures.entrySet().stream().findFirst().map(first -> new Doubt(plan, "the old server still refuses writes, because "
-                + first.getKey() + " may have taken over (" + first.getValue() + "). Bring this node back, or repeat granary take-over")).orElse(null);
+                + first.getKey() + " may have taken over (" + first.getValue() + ")")).orElse(null);
         doubt = found;
         if (found != null) {
             throw new IOException(found.text());
