@@ -15,6 +15,7 @@ import io.granary.tools.granary.Run;
 import io.granary.tools.trial.Program;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -231,8 +232,7 @@ class TakeOverTest {
 
     @Test
     void aNodeOfTheLastReleaseTakesOver() throws IOException {
-        Program released = new Program("Granary", List.of(TestLauncher.ofLastRelease(folder).toString()));
-        TrialNode node = new TrialNode(released, NodePorts.next(), folder.resolve("released"), List.of("--cluster-enabled", "yes"));
+        TrialNode node = clusterNode(TestLauncher.ofLastRelease(folder), "released");
         try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
             OldServer.start(node);
             node.ask("CLUSTER", "ADDSLOTSRANGE", 0, Slot.COUNT - 1);
@@ -247,6 +247,31 @@ class TakeOverTest {
         } finally {
             node.kill();
         }
+    }
+
+    /** The runner needs the consent of another owner of slots, and a node of 0.2 knows only the request without the name of the runner. */
+    @Test
+    void aRunnerTakesOverWithANodeOfTheLastRelease() throws IOException {
+        TrialNode released = clusterNode(TestLauncher.ofLastRelease(Files.createDirectory(folder.resolve("last"))), "released");
+        TrialNode runner = clusterNode(TestLauncher.writeTo(Files.createDirectory(folder.resolve("present"))), "runner");
+        try (OldSide old = new OldSide(OldServer.REDIS_7, folder)) {
+            OldServer.start(released);
+            OldServer.start(runner);
+            form(released, runner);
+            Run.expecting(0, "follow", old.start().address().toString(), runner.address().toString());
+
+            Run.expecting(0, "take-over", runner.address().toString());
+
+            assertThat(released.ask("SET", "key", "value")).isEqualTo("OK");
+        } finally {
+            released.kill();
+            runner.kill();
+        }
+    }
+
+    private TrialNode clusterNode(Path launcher, String name) {
+        return new TrialNode(new Program("Granary", List.of(launcher.toString())), NodePorts.next(), folder.resolve(name),
+                List.of("--cluster-enabled", "yes"));
     }
 
     private static Runnable unchecked(Callable<?> action) {
