@@ -4,14 +4,22 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
+import io.granary.gossip.GossipEntry;
 import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.OperatorRequest;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.machine.Neighbourhood;
+import io.granary.gossip.machine.Peer;
+import io.granary.gossip.machine.Peer.Subject;
+import io.granary.slots.SlotSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class FailureDetectorTest {
 
@@ -56,6 +64,28 @@ final class FailureDetectorTest {
         neighbourhood.pass(4000);
         assertTrue(members.get(0).sees(members.get(1)).is(NodeFlag.PFAIL));
         assertFalse(members.get(0).sees(members.get(1)).is(NodeFlag.FAIL));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1800, true", "2200, false"})
+    void theReportOfAPrimaryAgainstItselfCountsForTwoTimeouts(int ageMs, boolean counts) {
+        Subject replica = Subject.fresh();
+        List<Peer> primaries = List.of(new Peer(replica, 'a'), new Peer(replica, 'b'), new Peer(replica, 'c'));
+        Peer behind = primaries.getLast();
+        behind.stamp = new BusHeader.Stamp(7, 1, 0, 0, false, true, false, false);
+        for (Peer primary : primaries) {
+            primary.slots = SlotSet.of(primaries.indexOf(primary));
+            primary.ping();
+        }
+        assertEquals("OK", replica.ask(new OperatorRequest.Replicate(behind.id.hex(), false)));
+        replica.give(new Input.Replicated(new ReplicationStatus(200, ReplicationStatus.NO_EPOCH, 0, true, true, null)));
+        replica.pass(ageMs);
+        assertTrue(behind.seen().is(NodeFlag.PFAIL));
+
+        primaries.getFirst().reconnect();
+        primaries.getFirst().ping(new GossipEntry(behind.id, 0, 0, "10.0.0.9", 0, 0, behind.busPort, NodeFlag.PFAIL.bit()));
+
+        assertEquals(counts, behind.seen().is(NodeFlag.FAIL));
     }
 
     @Test
