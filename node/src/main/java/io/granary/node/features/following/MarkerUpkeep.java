@@ -120,14 +120,10 @@ public final class MarkerUpkeep implements AutoCloseable {
             }
             count += own ? 0 : markers(first, deletions);
             int home = keyspace.numbers().homeSlot(first);
-            boolean ownHome = !ended && home == home(present);
+            boolean ownHome = !ended && home == FollowPlan.home(present.standaloneServer());
             count += server == CLUSTER || ownHome ? 0 : links(keyspace.storeIfPresent(0, home), deletions);
         }
         return !ended || count > 0;
-    }
-
-    private int home(FollowPlan present) {
-        return keyspace.numbers().homeSlot(FollowedCommand.firstDatabase(present.standaloneServer()));
     }
 
     /** Deletes the markers in a target that begins with a database. Returns how many are left. */
