@@ -32,8 +32,8 @@ class DryRunDifferentialTest {
             List.of("allchannels"), List.of("resetchannels"), List.of("resetchannels", "&a*", "&news"));
     private static final List<String> FIRST_ARGUMENTS = List.of("+select|0", "+get|a1", "+ping|x");
 
-    /** Commands for which redis-server 7.0 finds other keys: PFMERGE with only a target, and commands that later versions have changed. */
-    private static final List<String> DIFFERENT = List.of("pfmerge");
+    /** Granary follows later versions than 7.0, which find the key of a PFMERGE with only a target, and count WAIT as blocking. */
+    private static final List<String> DIFFERENT = List.of("pfmerge", "wait");
 
     private static <T> T any(List<T> list, Random random) {
         return list.get(random.nextInt(list.size()));

@@ -97,14 +97,25 @@ final class SlotFlushTest {
         }
     }
 
+    private static int messages(Connection subscriber) {
+        subscriber.request("PING");
+        int count = 0;
+        while (subscriber.frame().items().getFirst().text().equals("message")) {
+            count++;
+        }
+        return count;
+    }
+
     @Simulated
     void whatIsDeletedDoesNotComeBackWithAMove() throws IOException {
-        try (EmbeddedCluster own = EmbeddedCluster.startWithReplicas(2, 1)) {
+        try (EmbeddedCluster own = EmbeddedCluster.startWithReplicas(2, 1, "--notify-keyspace-events", "Eg")) {
             for (int i = 0; i < 6; i++) {
                 EmbeddedNode source = own.node(i % 2);
                 EmbeddedNode target = own.node(1 - i % 2);
-                try (Connection from = Connection.to(source.port()); Connection to = Connection.to(target.port())) {
+                try (Connection from = Connection.to(source.port()); Connection to = Connection.to(target.port());
+                        Connection subscriber = Connection.to(source.port())) {
                     fill(from);
+                    subscriber.ask("SUBSCRIBE", "__keyevent@0__:del");
                     String[] request = {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", target.id().hex()};
                     await().until(() -> from.ask(request).text(), "OK"::equals);
                     // The moments lie before, in and behind the hand-over.
@@ -113,7 +124,8 @@ final class SlotFlushTest {
                     await().until(() -> target.view().isMine(0));
                     if (answer.isError()) {
                         assertThat(answer.text()).startsWith("MOVED 0 ");
-                        assertThat(count(to)).isEqualTo(Integer.toString(KEYS));
+                        // the slot may have left between two steps of the deletion
+                        assertThat(count(to)).isEqualTo(Integer.toString(KEYS - messages(subscriber)));
                         assertThat(to.ask("CLUSTER", "FLUSHSLOT", "0").text()).isEqualTo("OK");
                     }
                     assertThat(count(to)).isEqualTo("0");
