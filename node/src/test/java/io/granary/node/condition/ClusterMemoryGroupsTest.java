@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.kit.ClusterConnection;
 import io.granary.node.kit.InfoText;
-import io.granary.node.kit.RedirectedClient;
 import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
@@ -49,9 +49,9 @@ class ClusterMemoryGroupsTest {
                 3, "--memory-group", "queue pattern queue:* limit 3mb cluster policy noeviction")) {
             await().until(() -> Math.abs(sum(cluster, node -> figure(node, "limit")) - LIMIT) < 3);
             assertThat(cluster.nodes()).allMatch(node -> figure(node, "limit") > LIMIT / 4);
-            try (RedirectedClient client = new RedirectedClient(cluster)) {
+            try (ClusterConnection<Integer> client = ClusterConnection.to(cluster)) {
                 for (int i = 0; i < 1_000; i++) {
-                    assertThat(client.ask("SET", key(i), "v".repeat(1_000))).isNotNull();
+                    assertThat(client.callUntilServed(key(i), "SET", key(i), "v".repeat(1_000))).isNotNull();
                 }
                 assertThat(sum(cluster, node -> figure(node, "keys"))).isEqualTo(1_000);
                 // The slots of one primary move to another one while clients write. One slot stays, because a primary without slots
@@ -65,7 +65,7 @@ class ClusterMemoryGroupsTest {
                     assertThat(operator.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "1", last, "NODE", id).text()).isEqualTo("OK");
                     await().atMost(Duration.ofMinutes(2)).until(() -> {
                         for (int i = 0; i < 1_000; i++) {
-                            assertThat(client.ask("SET", key(i), "w".repeat(1_000))).isNotNull();
+                            assertThat(client.callUntilServed(key(i), "SET", key(i), "w".repeat(1_000))).isNotNull();
                         }
                         return figure(source, "keys") < 10 && figure(source, "limit") < LIMIT / 100;
                     });

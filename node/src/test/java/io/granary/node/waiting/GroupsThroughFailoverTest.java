@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.gossip.NodeId;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
-import io.granary.node.kit.RedirectedClient;
+import io.granary.node.kit.ClusterConnection;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
@@ -42,7 +42,7 @@ class GroupsThroughFailoverTest {
     /** As with Redis, the replica may lack an XACK that came so shortly before the failure of its primary. */
     private static final long UNREPLICATED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final List<RedirectedClient> clients = new ArrayList<>();
+    private final List<ClusterConnection<Integer>> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
 
     /** The entries that must be delivered, each with its stream: a replica has them, or they were added when no replica was left. */
@@ -57,8 +57,8 @@ class GroupsThroughFailoverTest {
     private volatile boolean producing = true;
     private volatile boolean failedOver;
 
-    private void start(EmbeddedCluster cluster, Consumer<RedirectedClient> work) {
-        RedirectedClient client = new RedirectedClient(cluster);
+    private void start(EmbeddedCluster cluster, Consumer<ClusterConnection<Integer>> work) {
+        ClusterConnection<Integer> client = ClusterConnection.to(cluster);
         clients.add(client);
         threads.add(Thread.ofVirtual().start(() -> work.accept(client)));
     }
@@ -73,39 +73,36 @@ class GroupsThroughFailoverTest {
 
     // -- clients
 
-    private void produce(RedirectedClient client, int producer) {
+    private void produce(ClusterConnection<Integer> client, int producer) {
         for (int i = 0; producing; i++) {
             String stream = stream(i + producer);
             String entry = producer + ":" + i;
             boolean withoutReplica = failedOver;
-            if (client.ask("XADD", stream, "*", "entry", entry) != null) {
-                Frame replicas = client.ask("WAIT", "1", "200");
-                if (withoutReplica || replicas instanceof Frame.IntegerFrame count && count.value() > 0) {
-                    due.put(entry, stream);
-                }
+            if (client.callUntilServed(stream, "XADD", stream, "*", "entry", entry) != null && (client.isReplicated(200) || withoutReplica)) {
+                due.put(entry, stream);
             }
             LockSupport.parkNanos(REST_NANOS);
         }
     }
 
-    private void consume(RedirectedClient client, int consumer) {
+    private void consume(ClusterConnection<Integer> client, int consumer) {
         String stream = stream(consumer);
         String name = "consumer:" + consumer;
         while (!client.isClosed()) {
-            Frame read = client.ask("XREADGROUP", "GROUP", "group", name, "COUNT", "10", "BLOCK", "50", "STREAMS", stream, ">");
+            Frame read = client.callUntilServed(stream, "XREADGROUP", "GROUP", "group", name, "COUNT", "10", "BLOCK", "50", "STREAMS", stream, ">");
             if (read instanceof Frame.Array streams) {
                 acknowledge(client, stream, streams.items().getFirst().items().get(1));
             }
-            Frame claimed = client.ask("XAUTOCLAIM", stream, "group", name, "1000", "0");
+            Frame claimed = client.callUntilServed(stream, "XAUTOCLAIM", stream, "group", name, "1000", "0");
             if (claimed != null) {
                 acknowledge(client, stream, claimed.items().get(1));
             }
         }
     }
 
-    private void acknowledge(RedirectedClient client, String stream, Frame entries) {
+    private void acknowledge(ClusterConnection<Integer> client, String stream, Frame entries) {
         for (Frame entry : entries.items()) {
-            Frame reply = client.ask("XACK", stream, "group", entry.items().getFirst().text());
+            Frame reply = client.callUntilServed(stream, "XACK", stream, "group", entry.items().getFirst().text());
             // Without a reply, the entry may be acknowledged, or it will be delivered again.
             if (!(reply instanceof Frame.IntegerFrame count) || count.value() == 1) {
                 acknowledged.computeIfAbsent(value(entry), _ -> new ConcurrentLinkedQueue<>()).add(System.nanoTime());
@@ -118,9 +115,10 @@ class GroupsThroughFailoverTest {
     }
 
     /** Reads entries without acknowledging them, and then disconnects. */
-    private void die(RedirectedClient client) {
+    private void die(ClusterConnection<Integer> client) {
         while (lost.size() < 20 && !client.isClosed()) {
-            Frame read = client.ask("XREADGROUP", "GROUP", "group", "dying", "COUNT", "5", "BLOCK", "50", "STREAMS", stream(0), ">");
+            Frame read = client.callUntilServed(
+                    stream(0), "XREADGROUP", "GROUP", "group", "dying", "COUNT", "5", "BLOCK", "50", "STREAMS", stream(0), ">");
             if (read instanceof Frame.Array streams) {
                 streams.items().getFirst().items().get(1).items().forEach(entry -> lost.add(value(entry)));
             }
@@ -154,9 +152,9 @@ class GroupsThroughFailoverTest {
     @Tag("soak")
     void eachEntryIsAcknowledgedOnceOrDeliveredAgain() throws InterruptedException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "3000")) {
-            try (RedirectedClient admin = new RedirectedClient(cluster)) {
+            try (ClusterConnection<Integer> admin = ClusterConnection.to(cluster)) {
                 for (int i = 0; i < STREAMS; i++) {
-                    assertThat(admin.ask("XGROUP", "CREATE", stream(i), "group", "0", "MKSTREAM")).isNotNull();
+                    assertThat(admin.callUntilServed(stream(i), "XGROUP", "CREATE", stream(i), "group", "0", "MKSTREAM")).isNotNull();
                 }
             }
             for (int i = 0; i < PRODUCERS; i++) {
@@ -190,7 +188,7 @@ class GroupsThroughFailoverTest {
             await().atMost(PATIENCE).untilAsserted(() -> assertThat(due.keySet()).isSubsetOf(acknowledged.keySet()));
             assertThat(lost).isNotEmpty();
             assertThat(acknowledgedAgain(Set.copyOf(ofVictim), diedNanos, goneNanos)).isEmpty();
-            clients.forEach(RedirectedClient::close);
+            clients.forEach(ClusterConnection::close);
             for (Thread thread : threads) {
                 assertThat(thread.join(PATIENCE)).isTrue();
             }

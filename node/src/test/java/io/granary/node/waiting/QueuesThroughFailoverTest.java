@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.gossip.NodeId;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
-import io.granary.node.kit.RedirectedClient;
+import io.granary.node.kit.ClusterConnection;
 import io.granary.node.simulation.Simulated;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
@@ -40,7 +40,7 @@ class QueuesThroughFailoverTest {
     /** As with Redis, the replica may lack a push or pop that came so shortly before the failure of its primary. */
     private static final long UNREPLICATED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final List<RedirectedClient> clients = new ArrayList<>();
+    private final List<ClusterConnection<Integer>> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     /** For each element: when the producer got the acknowledgement, when the element was first delivered, and how often. */
     private final Map<String, Long> added = new ConcurrentHashMap<>();
@@ -48,26 +48,27 @@ class QueuesThroughFailoverTest {
     private final Map<String, AtomicInteger> deliveries = new ConcurrentHashMap<>();
     private final AtomicBoolean producing = new AtomicBoolean(true);
 
-    private void start(EmbeddedCluster cluster, Consumer<RedirectedClient> work) {
-        RedirectedClient client = new RedirectedClient(cluster);
+    private void start(EmbeddedCluster cluster, Consumer<ClusterConnection<Integer>> work) {
+        ClusterConnection<Integer> client = ClusterConnection.to(cluster);
         clients.add(client);
         threads.add(Thread.ofVirtual().start(() -> work.accept(client)));
     }
 
-    private void consume(RedirectedClient client, String queue) {
+    private void consume(ClusterConnection<Integer> client, String queue) {
         while (!client.isClosed()) {
-            Frame reply = client.ask("BLPOP", queue, "0");
+            Frame reply = client.callUntilServed(queue, "BLPOP", queue, "0");
             if (reply != null) {
                 delivered(reply.items().getLast().text());
             }
         }
     }
 
-    private void produce(RedirectedClient client, int producer) {
+    private void produce(ClusterConnection<Integer> client, int producer) {
         for (int i = 0; producing.get(); i++) {
             int queue = ThreadLocalRandom.current().nextInt(QUEUES);
+            String key = "queue:" + queue;
             String element = queue + ":" + producer + ":" + i;
-            if (client.ask("RPUSH", "queue:" + queue, element) != null) {
+            if (client.callUntilServed(key, "RPUSH", key, element) != null) {
                 added.put(element, System.nanoTime());
             }
             LockSupport.parkNanos(REST_NANOS);
@@ -105,7 +106,7 @@ class QueuesThroughFailoverTest {
     @Tag("soak")
     void elementsAreDeliveredOnce() throws InterruptedException, IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-node-timeout", "3000");
-                Closeable _ = () -> clients.forEach(RedirectedClient::close)) {
+                Closeable _ = () -> clients.forEach(ClusterConnection::close)) {
             for (int i = 0; i < WORKERS; i++) {
                 String queue = "queue:" + i % QUEUES;
                 start(cluster, client -> consume(client, queue));
@@ -153,7 +154,7 @@ class QueuesThroughFailoverTest {
                 });
                 assertThat(wrong).as("%d elements", added.size()).isEmpty();
             });
-            clients.forEach(RedirectedClient::close);
+            clients.forEach(ClusterConnection::close);
             for (Thread thread : threads) {
                 assertThat(thread.join(PATIENCE)).isTrue();
             }

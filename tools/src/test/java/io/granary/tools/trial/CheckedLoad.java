@@ -1,15 +1,17 @@
 package io.granary.tools.trial;
 
+import io.granary.node.kit.ClusterConnection;
 import io.granary.resp.Frame;
+import io.granary.resp.Frame.ErrorFrame;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
-import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
@@ -31,6 +33,8 @@ public final class CheckedLoad implements AutoCloseable {
     private static final long RETRY_NANOS = 1_000_000;
     private static final int FAR_EXPIRY_MS = 1_000_000;
     private static final int NEAR_EXPIRY_MS = 150;
+    /** The errors after which a client repeats the same write. */
+    private static final Set<String> REPEATED = Set.of("MOVED", "ASK", "TRYAGAIN");
 
     private final List<Address> nodes;
     private final Access access;
@@ -103,13 +107,13 @@ public final class CheckedLoad implements AutoCloseable {
             this.kind = kind;
         }
 
-        Object[] request(int attempt) {
+        String[] request(String attempt) {
             return switch (kind) {
-                case SET -> new Object[] {"SET", name, attempt};
-                case EXPIRING -> new Object[] {"SET", name, attempt, "PX", FAR_EXPIRY_MS};
-                case PASSING -> new Object[] {"SET", name, attempt, "PX", NEAR_EXPIRY_MS};
-                case INCR -> new Object[] {"INCR", name};
-                case APPEND -> new Object[] {"APPEND", name, attempt + ","};
+                case SET -> new String[] {"SET", name, attempt};
+                case EXPIRING -> new String[] {"SET", name, attempt, "PX", Integer.toString(FAR_EXPIRY_MS)};
+                case PASSING -> new String[] {"SET", name, attempt, "PX", Integer.toString(NEAR_EXPIRY_MS)};
+                case INCR -> new String[] {"INCR", name};
+                case APPEND -> new String[] {"APPEND", name, attempt + ","};
             };
         }
 
@@ -161,7 +165,7 @@ public final class CheckedLoad implements AutoCloseable {
         private final List<Key> keys;
         private final long paceNanos;
         private final Thread thread = Thread.ofPlatform().daemon().name("checked load").unstarted(this::run);
-        private final RoutingClient cluster = new RoutingClient(nodes, access);
+        private final ClusterConnection<Address> cluster = TrialCluster.client(nodes, access);
         private volatile long longestNanos;
         /** The start of the first attempt after the last acknowledged write; 0 if there was none. */
         private long triedSinceNanos;
@@ -189,7 +193,13 @@ public final class CheckedLoad implements AutoCloseable {
             boolean watched = watching;
             while (!ended) {
                 try {
-                    cluster.call(key.name, key.request(attempt));
+                    if (cluster.call(key.name, key.request(Integer.toString(attempt))) instanceof ErrorFrame refusal) {
+                        LockSupport.parkNanos(RETRY_NANOS);
+                        if (REPEATED.contains(refusal.code())) {
+                            continue;
+                        }
+                        break;
+                    }
                     if (confirmed && !cluster.isReplicated(WAIT_MS)) {
                         break;
                     }
@@ -198,11 +208,6 @@ public final class CheckedLoad implements AutoCloseable {
                     longestNanos = watched ? Math.max(longestNanos, System.nanoTime() - triedSinceNanos) : longestNanos;
                     triedSinceNanos = 0;
                     return;
-                } catch (ErrorReply refusal) {
-                    LockSupport.parkNanos(RETRY_NANOS);
-                    if (!RoutingClient.isRedirection(refusal) && !RoutingClient.codeOf(refusal).equals("TRYAGAIN")) {
-                        break;
-                    }
                 } catch (IOException _) {
                     LockSupport.parkNanos(RETRY_NANOS);
                     break;
@@ -258,7 +263,7 @@ public final class CheckedLoad implements AutoCloseable {
     public List<String> faults() throws IOException {
         LockSupport.parkNanos(NEAR_EXPIRY_MS * 1_000_000L * 2);
         List<String> faults = new ArrayList<>();
-        try (RoutingClient reader = new RoutingClient(nodes, access.waiting(REPLY_TIMEOUT_MS * 5))) {
+        try (ClusterConnection<Address> reader = TrialCluster.client(nodes, access.waiting(REPLY_TIMEOUT_MS * 5))) {
             for (Client client : clients) {
                 for (Key key : client.keys) {
                     String fault = fault(key, reader);
@@ -271,12 +276,16 @@ public final class CheckedLoad implements AutoCloseable {
         return faults;
     }
 
-    private static @Nullable String fault(Key key, RoutingClient reader) throws IOException {
+    private static @Nullable String fault(Key key, ClusterConnection<Address> reader) throws IOException {
         Deadline deadline = Deadline.inSeconds(VERIFY_SECONDS);
         while (true) {
             try {
                 Frame value = reader.call(key.name, "GET", key.name);
-                return key.fault(value, Long.parseLong(reader.call(key.name, "PTTL", key.name).text()));
+                Frame ttl = value.isError() ? value : reader.call(key.name, "PTTL", key.name);
+                if (ttl.isError()) {
+                    throw new IOException(ttl.text());
+                }
+                return key.fault(value, Long.parseLong(ttl.text()));
             } catch (IOException failure) {
                 if (deadline.passed()) {
                     throw failure;

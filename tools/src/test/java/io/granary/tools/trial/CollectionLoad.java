@@ -1,8 +1,9 @@
 package io.granary.tools.trial;
 
+import io.granary.node.kit.ClusterConnection;
+import io.granary.resp.Frame.ErrorFrame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
-import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,9 +72,9 @@ final class CollectionLoad implements AutoCloseable {
     }
 
     private void change(List<Address> nodes, RandomChanges changes) {
-        try (RoutingClient client = new RoutingClient(nodes, Access.within(REPLY_TIMEOUT_MS))) {
+        try (ClusterConnection<Address> client = TrialCluster.client(nodes, Access.within(REPLY_TIMEOUT_MS))) {
             while (!ended) {
-                Object[] request = changes.next();
+                String[] request = changes.next();
                 while (!send(client, request) && !ended) {
                     LockSupport.parkNanos(RETRY_NANOS);
                 }
@@ -82,17 +83,16 @@ final class CollectionLoad implements AutoCloseable {
     }
 
     /** Returns whether the command was answered, or must not be sent again. */
-    private boolean send(RoutingClient client, Object[] request) {
+    private boolean send(ClusterConnection<Address> client, String[] request) {
         try {
-            client.call(request[1].toString(), request);
-            done.increment();
-            return true;
-        } catch (ErrorReply refusal) {
-            String code = RoutingClient.codeOf(refusal);
-            if (!PASSING.contains(code) && !DONE.contains(code)) {
-                refusals.add(request[0] + " " + request[1] + ": " + refusal.getMessage());
+            if (!(client.call(request[1], request) instanceof ErrorFrame refusal)) {
+                done.increment();
+                return true;
             }
-            return !PASSING.contains(code);
+            if (!PASSING.contains(refusal.code()) && !DONE.contains(refusal.code())) {
+                refusals.add(request[0] + " " + request[1] + ": " + refusal.text());
+            }
+            return !PASSING.contains(refusal.code());
         } catch (IOException _) {
             return false;
         }

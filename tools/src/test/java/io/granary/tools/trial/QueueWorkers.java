@@ -1,5 +1,6 @@
 package io.granary.tools.trial;
 
+import io.granary.node.kit.ClusterConnection;
 import io.granary.resp.Frame;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
@@ -66,12 +67,12 @@ final class QueueWorkers implements AutoCloseable {
 
     @FunctionalInterface
     private interface Task {
-        void run(RoutingClient client, Random random);
+        void run(ClusterConnection<Address> client, Random random);
     }
 
     private void run(String name, Random random, Task task) {
         threads.add(Thread.ofPlatform().daemon().name(name).start(() -> {
-            try (RoutingClient client = new RoutingClient(nodes, Access.within(REPLY_TIMEOUT_MS))) {
+            try (ClusterConnection<Address> client = TrialCluster.client(nodes, Access.within(REPLY_TIMEOUT_MS))) {
                 task.run(client, random);
             }
         }));
@@ -82,46 +83,46 @@ final class QueueWorkers implements AutoCloseable {
         return "{queue" + queue + "}:" + name;
     }
 
-    private void add(RoutingClient client, Random random) {
+    private void add(ClusterConnection<Address> client, Random random) {
         for (int i = 0; adds && !ended; i++) {
             String waiting = key(random.nextInt(QUEUES), "waiting");
             String job = "job" + i;
-            if (write(client, waiting, "EVAL", ADD, 1, waiting, job) != null) {
+            if (write(client, waiting, "EVAL", ADD, "1", waiting, job) != null) {
                 added.add(job);
             }
             LockSupport.parkNanos(PACE_NANOS);
         }
     }
 
-    private void work(RoutingClient client, Random random) {
+    private void work(ClusterConnection<Address> client, Random random) {
         String name = Thread.currentThread().getName();
         while (!ended) {
             int queue = random.nextInt(QUEUES);
             String taken = key(queue, "taken");
             String tries = key(queue, "tries");
-            Frame job = insist(client, taken, "EVAL", TAKE, 3, key(queue, "waiting"), taken, tries, name);
+            Frame job = insist(client, taken, "EVAL", TAKE, "3", key(queue, "waiting"), taken, tries, name);
             if (job instanceof Frame.Bulk bulk) {
                 String before = workerOfJob.putIfAbsent(bulk.text(), name);
                 if (before != null) {
                     repeated.add(bulk.text() + " by " + before + " and " + name);
                 }
-                insist(client, taken, "EVAL", FINISH, 2, taken, tries, name);
+                insist(client, taken, "EVAL", FINISH, "2", taken, tries, name);
             }
         }
     }
 
     /** Sends a write once. Returns its reply, or null if it was refused, or if no replica is known to have it. */
-    private static @Nullable Frame write(RoutingClient client, String key, Object... request) {
+    private static @Nullable Frame write(ClusterConnection<Address> client, String key, String... request) {
         try {
             Frame reply = client.call(key, request);
-            return client.isReplicated(WAIT_MS) ? reply : null;
+            return !reply.isError() && client.isReplicated(WAIT_MS) ? reply : null;
         } catch (IOException _) {
             return null;
         }
     }
 
     /** Repeats a request until a replica has what it has written. */
-    private Frame insist(RoutingClient client, String key, Object... request) {
+    private Frame insist(ClusterConnection<Address> client, String key, String... request) {
         Frame reply = write(client, key, request);
         while (reply == null && !ended) {
             LockSupport.parkNanos(PACE_NANOS);

@@ -21,7 +21,7 @@ final class RandomChanges {
         random = new SplittableRandom(seed);
     }
 
-    Object[] next() {
+    String[] next() {
         String tag = "{" + random.nextInt(KEYS) + "}";
         List<Object> request = switch (random.nextInt(7)) {
             case 0 -> string(tag);
@@ -32,7 +32,7 @@ final class RandomChanges {
             case 5 -> stream("stream" + tag);
             default -> anyKey(tag);
         };
-        return request.toArray();
+        return request.stream().map(Object::toString).toArray(String[]::new);
     }
 
     private int element() {

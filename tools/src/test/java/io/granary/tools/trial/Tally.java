@@ -1,7 +1,10 @@
 package io.granary.tools.trial;
 
+import io.granary.node.kit.ClusterConnection;
+import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Access;
+import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -21,7 +24,7 @@ final class Tally implements AutoCloseable {
     private static final long PACE_NANOS = 200_000;
     private static final int JOIN_MS = 20_000;
 
-    private final RoutingClient client;
+    private final ClusterConnection<Address> client;
     private final List<String> keys = new ArrayList<>();
     private final Map<String, Count> counts = new HashMap<>();
     private final Thread thread = Thread.ofPlatform().daemon().name("tally").unstarted(this::run);
@@ -38,7 +41,7 @@ final class Tally implements AutoCloseable {
     }
 
     private Tally(TrialCluster cluster) {
-        client = new RoutingClient(cluster.nodes().stream().map(TrialNode::address).toList(), Access.within(REPLY_TIMEOUT_MS));
+        client = TrialCluster.client(cluster.nodes().stream().map(TrialNode::address).toList(), Access.within(REPLY_TIMEOUT_MS));
     }
 
     /** Begins to count up a few new keys of each slot. */
@@ -78,11 +81,12 @@ final class Tally implements AutoCloseable {
     private void increment(String key) {
         Count count = counts.get(key);
         try {
-            int value = Integer.parseInt(client.call(key, "INCR", key).text());
-            count.acknowledged++;
-            acknowledged++;
-            if (client.isReplicated(WAIT_MS)) {
-                count.promised = Math.max(count.promised, value);
+            if (client.call(key, "INCR", key) instanceof Frame.IntegerFrame(long value)) {
+                count.acknowledged++;
+                acknowledged++;
+                if (client.isReplicated(WAIT_MS)) {
+                    count.promised = Math.max(count.promised, Math.toIntExact(value));
+                }
             }
         } catch (IOException _) {
             // the next round tries this key again

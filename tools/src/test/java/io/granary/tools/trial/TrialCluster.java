@@ -1,7 +1,11 @@
 package io.granary.tools.trial;
 
+import io.granary.node.kit.ClusterConnection;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotRange;
+import io.granary.slots.kit.Connection;
+import io.granary.tools.client.Access;
+import io.granary.tools.client.Address;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Formation;
@@ -147,6 +151,13 @@ public final class TrialCluster implements AutoCloseable {
 
     public List<TrialNode> nodes() {
         return nodes;
+    }
+
+    /** A client of the cluster that has these nodes. */
+    static ClusterConnection<Address> client(List<Address> addresses, Access access) {
+        return new ClusterConnection<>(addresses, redirection -> Address.parse(redirection.split(" ")[2]),
+                node -> Connection.over(access.connect(node)).timeoutMs(access.timeoutMs()),
+                _ -> access.password() == null ? List.of() : List.of("AUTH", access.password()));
     }
 
     // ---- forming

@@ -1,17 +1,15 @@
 package io.granary.node.endurance.feature;
 
+import static io.granary.node.kit.ClusterConnection.request;
+
+import io.granary.node.kit.ClusterConnection;
 import io.granary.node.simulation.Simulation;
 import io.granary.resp.Frame;
-import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import java.net.ConnectException;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -22,8 +20,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A client of the cluster, as drivers are: it follows MOVED, and sends a request again if the reply says that the request has not run.
- * Only one thread uses it.
+ * The client of the plays. As drivers do, it follows MOVED, and sends a request again if the reply says that the request has not run.
+ * It returns ASK to the caller. Only one thread uses it.
  */
 public final class ClusterClient implements AutoCloseable {
 
@@ -43,13 +41,8 @@ public final class ClusterClient implements AutoCloseable {
     private final Set<Integer> used;
     private final long patienceMs;
     private final BooleanSupplier over;
-    private final Map<Place, Connection> connections = new HashMap<>();
-    /** The node that serves a slot, as far as a redirection has told it. */
-    private final Map<Integer, Integer> owners = new HashMap<>();
-    private int next;
+    private final ClusterConnection<Integer> cluster;
     private int firstDatabase;
-
-    private record Place(int port, int database) {}
 
     /** A request has run, but the node cannot promise that its changes last. */
     public static final class UnconfirmedException extends IOException {
@@ -74,16 +67,14 @@ public final class ClusterClient implements AutoCloseable {
         this.used = used;
         this.patienceMs = patienceMs;
         this.over = over;
+        cluster = new ClusterConnection<>(ports, ClusterConnection::portOf, Connection::to,
+                database -> firstDatabase + database > 0 ? List.of("SELECT", Integer.toString(firstDatabase + database)) : List.of());
     }
 
     /** Lets the numbers of databases in all later calls count from this one. Returns this client. */
     public ClusterClient in(int database) {
         firstDatabase = database;
         return this;
-    }
-
-    private static List<byte[]> request(String... words) {
-        return Arrays.stream(words).map(word -> word.getBytes(StandardCharsets.ISO_8859_1)).toList();
     }
 
     /** The ports of all nodes, for clients that use only one of them. */
@@ -103,11 +94,7 @@ public final class ClusterClient implements AutoCloseable {
 
     /** Asks the server at a port, whatever it answers. There is one connection for each database. */
     Frame askPort(int port, int database, String... words) throws IOException {
-        List<Frame> replies = send(new Place(port, database), List.of(request(words)));
-        if (replies == null) {
-            throw new IOException("port " + port + " cannot be reached");
-        }
-        return replies.getFirst();
+        return send(port, database, List.of(request(words))).getFirst();
     }
 
     /** Says that other clients use the slot of this key. */
@@ -116,7 +103,7 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     static int slotOf(String key) {
-        return Slot.of(key.getBytes(StandardCharsets.ISO_8859_1));
+        return ClusterConnection.slotOf(key);
     }
 
     /** Says that other clients use this slot. */
@@ -131,7 +118,7 @@ public final class ClusterClient implements AutoCloseable {
 
     /** The port of the node that has just answered a request for this key. */
     int lastOwnerOf(String key) {
-        return owners.get(slotOf(key));
+        return Objects.requireNonNull(cluster.knownOwner(slotOf(key)));
     }
 
     /**
@@ -173,7 +160,7 @@ public final class ClusterClient implements AutoCloseable {
 
     private static List<List<byte[]>> asTransaction(List<String[]> requests) {
         List<List<byte[]>> all = new ArrayList<>(List.of(request("MULTI")));
-        requests.stream().map(ClusterClient::request).forEach(all::add);
+        requests.stream().map(ClusterConnection::request).forEach(all::add);
         all.add(request("EXEC"));
         return all;
     }
@@ -185,7 +172,7 @@ public final class ClusterClient implements AutoCloseable {
 
     /** Runs a transaction at the node that watches the key. Returns its replies: none if the key has changed, null after a refusal. */
     List<Frame> transactionIfUnchanged(String key, List<String[]> requests) throws IOException {
-        List<Frame> replies = Objects.requireNonNull(send(new Place(lastOwnerOf(key), 0), asTransaction(requests)));
+        List<Frame> replies = send(lastOwnerOf(key), 0, asTransaction(requests));
         if (replies.getLast() instanceof Frame.Array results) {
             return results.items();
         } else if (replies.getLast() instanceof Frame.Null) {
@@ -206,16 +193,17 @@ public final class ClusterClient implements AutoCloseable {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMs);
         int failures = 0;
         while (true) {
-            int port = owners.computeIfAbsent(slot, _ -> ports.get(next++ % ports.size()));
-            List<Frame> replies = send(new Place(port, database), requests);
-            String refusal = replies == null ? "no connection" : refusal(replies);
-            if (refusal == null) {
-                return replies;
+            String refusal;
+            try {
+                List<Frame> replies = send(cluster.owner(slot), database, requests);
+                refusal = refusal(replies);
+                if (refusal == null) {
+                    return replies;
+                }
+            } catch (ConnectException _) {
+                refusal = "no connection";
             }
-            if (movedTo(refusal) != 0) {
-                owners.put(slot, movedTo(refusal));
-            } else {
-                owners.remove(slot);
+            if (!cluster.follow(slot, refusal)) {
                 Pause.afterAttempt(failures++);
             }
             if (over.getAsBoolean() || System.nanoTime() - end > 0) {
@@ -232,51 +220,23 @@ public final class ClusterClient implements AutoCloseable {
 
     /** The port that an error names if it is a redirection; otherwise 0. */
     static int movedTo(String error) {
-        return error.startsWith("MOVED ") ? Integer.parseInt(error.substring(error.lastIndexOf(':') + 1)) : 0;
+        return error.startsWith("MOVED ") ? ClusterConnection.portOf(error) : 0;
     }
 
     static boolean isUnconfirmed(Frame reply) {
         return reply.isError() && reply.text().startsWith(UNCONFIRMED);
     }
 
-    /** Returns null if the node cannot be reached, so that it has not got the requests. */
-    private List<Frame> send(Place place, List<List<byte[]>> requests) throws IOException {
-        Connection connection = connections.get(place);
-        if (connection == null) {
-            try {
-                connection = Connection.to(place.port());
-                connections.put(place, connection);
-                int database = firstDatabase + place.database();
-                if (database > 0 && connection.ask("SELECT", Integer.toString(database)).isError()) {
-                    throw new IOException("no database " + database);
-                }
-            } catch (IOException | RuntimeException _) {
-                forget(place);
-                return null;
-            }
+    private List<Frame> send(int port, int database, List<List<byte[]>> requests) throws IOException {
+        List<Frame> replies = cluster.send(port, database, requests);
+        if (isUnconfirmed(replies.getLast())) {
+            throw new UnconfirmedException(replies.getLast().text());
         }
-        try {
-            List<Frame> replies = connection.askAll(requests);
-            if (isUnconfirmed(replies.getLast())) {
-                throw new UnconfirmedException(replies.getLast().text());
-            }
-            return replies;
-        } catch (UncheckedIOException failure) {
-            forget(place);
-            owners.values().removeIf(port -> port == place.port());
-            throw failure.getCause();
-        }
-    }
-
-    private void forget(Place place) {
-        Connection broken = connections.remove(place);
-        if (broken != null) {
-            broken.close();
-        }
+        return replies;
     }
 
     @Override
     public void close() {
-        connections.values().forEach(Connection::close);
+        cluster.close();
     }
 }
