@@ -1,6 +1,7 @@
 package io.granary.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.modules.DataCommands;
@@ -8,6 +9,7 @@ import io.granary.node.kit.EitherServer;
 import io.granary.node.kit.LiveServer.Kind;
 import io.granary.resp.CliText;
 import io.granary.resp.Frame;
+import io.granary.slots.command.ElementExpiry;
 import io.granary.slots.kit.CommandLine;
 import io.granary.slots.kit.Connection;
 import io.granary.slots.kit.NewerServer;
@@ -21,11 +23,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Granary exchanges data with Redis 8 and Valkey 9: by replication, by files, by payloads of DUMP, and in a shard of a cluster. */
 @Tag("system")
@@ -103,6 +107,28 @@ class NewerServersTest {
         }
     }
 
+    /** Valkey accepts expiries of fields that Redis and Granary refuse from a client, such as milliseconds in place of seconds. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLateExpiryOfValkeyBecomesTheLatestOne(boolean inSnapshot) {
+        try (Peer primary = Peer.start(NewerServer.VALKEY); Peer replica = Peer.start(Kind.GRANARY)) {
+            fill(NewerServer.VALKEY, primary.connection(), "");
+            if (!inSnapshot) {
+                replica.follow(primary.port());
+                replica.awaitLink();
+            }
+            primary.ask("HEXPIREAT", "hash:expiring:large", "1800000000000", "FIELDS", "1", "field:0");
+            primary.ask("HSETEX", "hash:expiring:large", "PXAT", Long.toString(Long.MAX_VALUE), "FIELDS", "1", "field:1", "value");
+            primary.ask("HPEXPIREAT", "hash:expiring:large", Long.toString((1L << 48) + 1), "FIELDS", "1", "field:2");
+            replica.follow(primary.port());
+            replica.awaitSame(primary);
+
+            assertThat(replica.ask("HPEXPIRETIME", "hash:expiring:large", "FIELDS", "3", "field:0", "field:1", "field:2").items())
+                    .extracting(Frame::text).containsOnly(Long.toString(ElementExpiry.MS_MAX));
+            assertThat(primary.count("sync_full")).isOne();
+        }
+    }
+
     /** The replica has fewer types, but all that a primary sends. */
     @ParameterizedTest
     @EnumSource
@@ -139,11 +165,20 @@ class NewerServersTest {
         List<String> questions = commands.questions();
         List<Frame> replies = connection.askAll(questions.stream().map(CommandLine::split).toList());
         return IntStream.range(0, replies.size()).mapToObj(i -> {
-            String answer = CliText.of(replies.get(i));
+            String answer = questions.get(i).startsWith("HPEXPIRETIME") && !replies.get(i).isError()
+                    ? replies.get(i).items().stream().map(ms -> Math.min(Long.parseLong(ms.text()), ElementExpiry.MS_MAX)).toList().toString()
+                    : CliText.of(replies.get(i));
             // the elements of sets and hashes come in the order in which a server stores them
             return questions.get(i) + ": " + (questions.get(i).matches("(SMEMBERS|HGETALL) .*") ? answer.lines()
                     .map(line -> line.replaceAll("^ *\\d+\\) ", "")).sorted().toList() : answer);
         }).toList();
+    }
+
+    /** A replica cannot run options that it lacks, as Valkey lacks the DELREF of XTRIM. */
+    private static List<String> acceptedBy(Peer server, List<String> requests) {
+        server.ask("FLUSHALL");
+        List<Frame> replies = server.connection().askAll(requests.stream().map(CommandLine::split).toList());
+        return IntStream.range(0, requests.size()).filter(i -> !replies.get(i).isError()).mapToObj(requests::get).toList();
     }
 
     /** Also changes by chance or by the time are the same on a replica. */
@@ -154,16 +189,20 @@ class NewerServersTest {
         try (Peer other = Peer.start(program); Peer granary = Peer.start(Kind.GRANARY)) {
             Peer primary = granaryFollows ? other : granary;
             Peer replica = granaryFollows ? granary : other;
+            SharedCommands commands = SharedCommands.with(DataCommands.FAMILIES, other.connection(), Set.of());
+            List<List<String>> rounds = LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS).mapToObj(seed -> commands.requests(seed, REQUESTS))
+                    .map(requests -> granaryFollows ? requests : acceptedBy(other, requests)).toList();
             replica.follow(primary.port());
             replica.awaitLink();
-            SharedCommands commands = SharedCommands.with(DataCommands.FAMILIES, other.connection(), Set.of());
-            for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-                primary.ask("FLUSHALL");
-                List<String> requests = commands.requests(seed, REQUESTS);
-                primary.connection().askAll(requests.stream().map(CommandLine::split).toList());
-                List<String> expected = answers(commands, primary.connection());
-                replica.awaitSame(primary);
-                assertThat(answers(commands, replica.connection())).as("seed %d: %s", seed, requests).isEqualTo(expected);
+            long seed = FIRST_SEED;
+            for (List<String> requests : rounds) {
+                assertThatCode(() -> {
+                    primary.ask("FLUSHALL");
+                    primary.connection().askAll(requests.stream().map(CommandLine::split).toList());
+                    List<String> expected = answers(commands, primary.connection());
+                    replica.awaitSame(primary);
+                    assertThat(answers(commands, replica.connection())).isEqualTo(expected);
+                }).as("seed %d: %s", seed++, requests).doesNotThrowAnyException();
             }
         }
     }

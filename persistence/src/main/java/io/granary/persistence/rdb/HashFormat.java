@@ -1,5 +1,6 @@
 package io.granary.persistence.rdb;
 
+import io.granary.slots.command.ElementExpiry;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.ValueType;
 import io.granary.slots.packed.Listpack;
@@ -182,7 +183,7 @@ final class HashFormat implements ValueFormat {
         if (expiryMs < 0) {
             throw in.refusal("the expiry of a field is no time");
         }
-        return expiryMs;
+        return Math.min(expiryMs, ElementExpiry.MS_MAX);
     }
 
     /** The fields may come in any order. The listpack orders them by their expiry, with the fields that do not expire at the end. */

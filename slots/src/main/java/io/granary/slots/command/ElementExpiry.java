@@ -5,7 +5,7 @@ import java.util.Locale;
 /** Parses the expiry of an element: a field of a hash, or a member of a set. */
 public final class ElementExpiry {
 
-    /** The latest expiry that an element may have, as in Redis. */
+    /** The latest expiry that an element may have, as in Redis. Valkey has no such limit, so a later expiry from there becomes this one. */
     public static final long MS_MAX = (1L << 46) - 1;
 
     private ElementExpiry() {}
@@ -22,6 +22,9 @@ public final class ElementExpiry {
             throw Errors.err("invalid expire time, must be >= 0");
         }
         if (time > MS_MAX / unitMs || time * unitMs > MS_MAX - baseMs) {
+            if (call.settings().streamed()) {
+                return MS_MAX;
+            }
             throw Errors.invalidExpireTime(call.request().toText(0).toLowerCase(Locale.ROOT));
         }
         return time * unitMs + baseMs;

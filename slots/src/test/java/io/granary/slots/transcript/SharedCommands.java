@@ -26,7 +26,7 @@ public final class SharedCommands {
 
     /**
      * Options with the same effect, or with which a server waits, and an offset with which strings would have 512 MB. And Redis 8.8 sends two
-     * replies to SET with GET and an invalid digest.
+     * replies to SET with GET and an invalid digest, and crashes at a VRANDMEMBER with the lowest count.
      */
     private static final List<String> AVOIDED = List.of(" EX ", " PX ", " BLOCK ", " 4294967295", " IFDEQ ", " IFDNE ");
 
@@ -60,7 +60,8 @@ public final class SharedCommands {
         RequestsFromSyntax requests = new RequestsFromSyntax(seed);
         List<String> all = new ArrayList<>(RequestsFromSyntax.DATA);
         Stream.generate(() -> requests.next(commands.get(random.nextInt(commands.size()))))
-                .filter(request -> AVOIDED.stream().noneMatch(request::contains)).limit(count).forEach(all::add);
+                .filter(request -> AVOIDED.stream().noneMatch(request::contains) && !request.matches("vrandmember .* " + Long.MIN_VALUE))
+                .limit(count).forEach(all::add);
         return all;
     }
 
