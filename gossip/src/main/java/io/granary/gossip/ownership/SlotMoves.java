@@ -97,9 +97,8 @@ public final class SlotMoves {
     /**
      * Executes a request that was not {@linkplain #refusal refused}, and stores the change.
      *
-     * <p>A tool sends five such requests for each of thousands of slots, one after the other. So only a new epoch waits for the
-     * disk. If the process dies, no change is lost. A power cut can lose the changes of the last second. Redis would lose
-     * everything since its last new epoch.
+     * <p>A tool sends five such requests for each of thousands of slots, one after the other. So only the two at the target
+     * wait for the disk. No other node would tell the target after a power cut that it has the slot, and it would delete the keys.
      */
     public void apply(OperatorRequest.SetSlot request) {
         switch (request) {
@@ -110,7 +109,12 @@ public final class SlotMoves {
             case OperatorRequest.SetSlotStable(int slot) -> state.open.close(slot);
             case OperatorRequest.SetSlotNode set -> setOwner(set);
         }
-        state.changedForTheProcess();
+        boolean gained = request instanceof OperatorRequest.SetSlotNode set && named(set.owner()) == state.myself;
+        if (state.myself.isPrimary() && (gained || request instanceof OperatorRequest.SetSlotImporting)) {
+            state.changedDurably();
+        } else {
+            state.changedForTheProcess();
+        }
     }
 
     /** The node that a request names. It is known, or the request would have been refused. */

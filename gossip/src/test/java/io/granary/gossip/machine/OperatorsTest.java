@@ -216,7 +216,7 @@ final class OperatorsTest {
     }
 
     @Test
-    void aSlotThatMovesIsWrittenAtOnceAndSyncedWithTheNextTick() {
+    void aSlotThatLeavesIsWrittenAtOnceAndSyncedWithTheNextTick() {
         Peer peer = new Peer(subject, 'a');
         peer.configEpoch = 4;
         peer.slots = SlotSet.of(7);
@@ -225,7 +225,6 @@ final class OperatorsTest {
         subject.savesAtOnce = false;
         List<OperatorRequest> requests = List.of(
                 new OperatorRequest.SetSlotMigrating(1, peer.id.hex()), new OperatorRequest.SetSlotStable(1),
-                new OperatorRequest.SetSlotImporting(7, peer.id.hex()),
                 new OperatorRequest.SetSlotNode(1, peer.id.hex(), false));
         for (OperatorRequest request : requests) {
             assertNull(subject.ask(request), "answered before it is written: " + request);
@@ -238,16 +237,22 @@ final class OperatorsTest {
         assertTrue(lastSave().synced());
     }
 
+    /** Only the first slot takes a new epoch. */
     @Test
-    void theNewEpochOfAnImportedSlotIsOnDiskBeforeTheReply() {
+    void anImportIsOnDiskBeforeTheReply() {
         Peer peer = new Peer(subject, 'a');
         peer.configEpoch = 4;
         peer.slots = SlotSet.of(7, 8);
         peer.ping();
-        subject.ask(new OperatorRequest.SetSlotImporting(7, peer.id.hex()));
         subject.savesAtOnce = false;
-        assertNull(subject.ask(new OperatorRequest.SetSlotNode(7, me, false)));
-        assertTrue(lastSave().synced());
+        for (int slot : List.of(7, 8)) {
+            for (OperatorRequest request : List.of(
+                    new OperatorRequest.SetSlotImporting(slot, peer.id.hex()), new OperatorRequest.SetSlotNode(slot, me, false))) {
+                assertNull(subject.ask(request));
+                assertTrue(lastSave().synced(), request.toString());
+                subject.give(new Input.Saved(lastSave().generation()));
+            }
+        }
     }
 
     private Output.Save lastSave() {
