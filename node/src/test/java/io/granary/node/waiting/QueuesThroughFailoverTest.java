@@ -93,7 +93,8 @@ class QueuesThroughFailoverTest {
             assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", Integer.toString(slot), Integer.toString(slot),
                     "NODE", to.id().hex())).isEqualTo("OK");
         }
-        await().atMost(PATIENCE).until(() -> to.view().isMine(slot));
+        // until the source knows the result, it refuses to take the slot back
+        await().atMost(PATIENCE).until(() -> to.view().isMine(slot) && !from.view().isMine(slot));
     }
 
     /** The first running node of this kind. After a failover it may take a moment until there is one. */
