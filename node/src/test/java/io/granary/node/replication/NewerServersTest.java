@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -145,6 +144,21 @@ class NewerServersTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"XADD stream KEEPREF * a 1", "XTRIM stream MAXLEN 0 DELREF", "XDELEX stream IDS 1 1-1", "XACKDEL stream a IDS 1 1-1"})
+    void aPrimaryRefusesTheDeletionsOfStreamsThatValkeyLacks(String request) {
+        try (Peer primary = Peer.start(Kind.GRANARY); Peer replica = Peer.start(NewerServer.VALKEY)) {
+            primary.ask("XADD", "stream", "1-1", "a", "1");
+            primary.ask("XGROUP", "CREATE", "stream", "a", "0");
+            primary.ask("XREADGROUP", "GROUP", "a", "b", "STREAMS", "stream", ">");
+            replica.follow(primary.port());
+            replica.awaitLink();
+
+            assertThat(CliText.of(primary.ask(request.split(" ")))).contains("ERR This command needs feature level");
+            assertThat(primary.text("XLEN", "stream")).isEqualTo("1");
+        }
+    }
+
     /** Only the released entries look different: Redis shows them as those of a consumer without a name. */
     @Test
     void redisLoadsAFileOfGranary() throws IOException {
@@ -162,23 +176,17 @@ class NewerServersTest {
     }
 
     private static List<String> answers(SharedCommands commands, Connection connection) {
+        long latestMs = connection.isValkey() ? ElementExpiry.MS_MAX : Long.MAX_VALUE;
         List<String> questions = commands.questions();
         List<Frame> replies = connection.askAll(questions.stream().map(CommandLine::split).toList());
         return IntStream.range(0, replies.size()).mapToObj(i -> {
             String answer = questions.get(i).startsWith("HPEXPIRETIME") && !replies.get(i).isError()
-                    ? replies.get(i).items().stream().map(ms -> Math.min(Long.parseLong(ms.text()), ElementExpiry.MS_MAX)).toList().toString()
+                    ? replies.get(i).items().stream().map(ms -> Math.min(Long.parseLong(ms.text()), latestMs)).toList().toString()
                     : CliText.of(replies.get(i));
             // the elements of sets and hashes come in the order in which a server stores them
             return questions.get(i) + ": " + (questions.get(i).matches("(SMEMBERS|HGETALL) .*") ? answer.lines()
                     .map(line -> line.replaceAll("^ *\\d+\\) ", "")).sorted().toList() : answer);
         }).toList();
-    }
-
-    /** A replica cannot run options that it lacks, as Valkey lacks the DELREF of XTRIM. */
-    private static List<String> acceptedBy(Peer server, List<String> requests) {
-        server.ask("FLUSHALL");
-        List<Frame> replies = server.connection().askAll(requests.stream().map(CommandLine::split).toList());
-        return IntStream.range(0, requests.size()).filter(i -> !replies.get(i).isError()).mapToObj(requests::get).toList();
     }
 
     /** Also changes by chance or by the time are the same on a replica. */
@@ -190,19 +198,21 @@ class NewerServersTest {
             Peer primary = granaryFollows ? other : granary;
             Peer replica = granaryFollows ? granary : other;
             SharedCommands commands = SharedCommands.with(DataCommands.FAMILIES, other.connection(), Set.of());
-            List<List<String>> rounds = LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS).mapToObj(seed -> commands.requests(seed, REQUESTS))
-                    .map(requests -> granaryFollows ? requests : acceptedBy(other, requests)).toList();
+            // Granary must refuse what its replica cannot run. But Valkey shows the entries of XNACK as those of a consumer without a name.
+            SharedCommands writes = SharedCommands.with(DataCommands.FAMILIES, primary.connection(), granaryFollows ? Set.of() : Set.of("XNACK"));
             replica.follow(primary.port());
             replica.awaitLink();
-            long seed = FIRST_SEED;
-            for (List<String> requests : rounds) {
+            for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+                List<String> requests = writes.requests(seed, REQUESTS).stream()
+                        // Redis does not tell its replicas if this removes only the references of an entry
+                        .filter(request -> !request.matches("xdelex .* DELREF .*")).toList();
                 assertThatCode(() -> {
                     primary.ask("FLUSHALL");
                     primary.connection().askAll(requests.stream().map(CommandLine::split).toList());
                     List<String> expected = answers(commands, primary.connection());
                     replica.awaitSame(primary);
                     assertThat(answers(commands, replica.connection())).isEqualTo(expected);
-                }).as("seed %d: %s", seed++, requests).doesNotThrowAnyException();
+                }).as("seed %d: %s", seed, requests).doesNotThrowAnyException();
             }
         }
     }

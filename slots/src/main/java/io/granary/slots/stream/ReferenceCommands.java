@@ -9,6 +9,7 @@ import static io.granary.slots.command.KeyFlag.UPDATE;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Effects;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.memory.MemoryExhaustedException;
@@ -16,6 +17,9 @@ import java.util.List;
 
 /** XACKDEL and XDELEX: the commands that delete entries depending on the groups that refer to them. */
 public final class ReferenceCommands {
+
+    /** Replicas of Valkey and of Redis 7 know neither these commands nor their options in XADD and XTRIM. */
+    static final FeatureLevel LEVEL = FeatureLevel.RELEASE_3;
 
     private static final int KEY = 1;
     private static final int GROUP = 2;
@@ -51,6 +55,7 @@ public final class ReferenceCommands {
     }
 
     private void run() {
+        call.require(LEVEL);
         Request request = call.request();
         StreamValue stream = acknowledges ? StreamValue.toRead(call, KEY) : StreamValue.toWrite(call, KEY);
         DeletionOptions options = DeletionOptions.parse(call, acknowledges ? GROUP + 1 : KEY + 1);

@@ -84,6 +84,9 @@ final class TrimOptions {
             long entries = NODES_MAX * call.settings().limits().streamNodeEntries();
             limit = entries <= 0 ? DEFAULT_LIMIT : Math.min(entries, DEFAULT_LIMIT_MAX);
         }
+        if (references != null) {
+            call.require(ReferenceCommands.LEVEL);
+        }
         inexact = approximate;
         return this;
     }
