@@ -18,7 +18,7 @@ import io.granary.slots.command.Group;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -73,7 +73,7 @@ public final class FollowCommands {
         } else if (call.is(2, "END") && call.argc() == 4) {
             forRunner(call, plans::endFor);
         } else if (call.is(2, "RUNNER") && call.argc() == 4) {
-            forRunner(call, plans::requireRunner);
+            forRunner(call, plans::confirm);
         } else if (call.is(2, "STOP") && call.argc() == 3) {
             answer(call, () -> end(Phase.STOPPED));
         } else if (call.is(2, "STOP") && call.argc() == 4 && call.is(3, "DISCARD")) {
@@ -103,10 +103,11 @@ public final class FollowCommands {
         });
     }
 
-    private static void forRunner(NodeCall call, Consumer<String> task) {
+    private static void forRunner(NodeCall call, ObjLongConsumer<String> task) {
         String runner = new Words(call, call.argc()).text(3);
+        long connection = call.session().id();
         answer(call, () -> {
-            task.accept(runner);
+            task.accept(runner, connection);
             return null;
         });
     }

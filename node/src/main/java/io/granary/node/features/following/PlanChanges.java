@@ -30,7 +30,7 @@ public final class PlanChanges {
     static final CommandException KEYS =
             Errors.err("The target has keys already. Delete them first, because they would be mixed with those of the server to follow");
 
-    private static final CommandException OTHER_RUNNER = Errors.err("Another node is the runner");
+    private static final CommandException OTHER_RUNNER = Errors.err("This runner has been replaced");
     private static final CommandException STOPPED = Errors.err("An operator has stopped the following");
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -41,6 +41,8 @@ public final class PlanChanges {
     private final NodeConnector nodes;
     private final Clock clock;
     private final NodeLog log;
+    /** The latest connection on which this node has {@linkplain #confirm confirmed} a runner. */
+    private long confirmedConnection;
 
     public PlanChanges(Following following, Supplier<ClusterView> view, NodeConnector nodes, Clock clock, NodeLog log) {
         this.clock = clock;
@@ -86,16 +88,28 @@ public final class PlanChanges {
         }, "CLUSTER", "FOLLOW", "END", view.get().myself().id().toString());
     }
 
-    /** Ends the plan at this node for a runner, unless that one was replaced. */
-    synchronized void endFor(String runner) {
+    /**
+     * Ends the plan at this node for a runner, unless that one was replaced.
+     *
+     * @param connection the ID of the runner's connection. An old one may be that of a process that has restarted since
+     */
+    synchronized void endFor(String runner, long connection) {
         if (following.inForce() != null) {
             requireRunner(runner);
+            if (connection < confirmedConnection) {
+                throw OTHER_RUNNER;
+            }
         }
         end(Phase.ENDED);
     }
 
     /** Fails unless a plan is in force at this node, and has this runner. Afterwards, no former runner can end the plan here. */
-    synchronized void requireRunner(String runner) {
+    synchronized void confirm(String runner, long connection) {
+        requireRunner(runner);
+        confirmedConnection = Math.max(confirmedConnection, connection);
+    }
+
+    private void requireRunner(String runner) {
         FollowPlan plan = following.inForce();
         if (plan == null) {
             throw FollowedCommand.NO_PLAN;

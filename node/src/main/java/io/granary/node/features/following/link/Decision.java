@@ -55,7 +55,7 @@ final class Decision {
 
     /**
      * For a new runner: another one, which had missed the decision, may have let the upstream accept writes again. So the decision stays only
-     * if each server answers that it still refuses them. To revoke it is always safe, because a runner may also have missed it.
+     * if each server answers that it still refuses them. Without it, the runner acts like one that has missed the decision.
      */
     void revokeUnlessConfirmed(FollowPlan plan) throws IOException {
         State found = find(plan);
@@ -63,7 +63,8 @@ final class Decision {
         Parallel.atEach(found == null ? List.of() : found.servers(), services.faults(), server -> {
             try (UpstreamWrites upstream = new UpstreamWrites(server, plan, services)) {
                 doubted.compareAndSet(false, !upstream.refuses());
-            } catch (IOException _) {
+            } catch (IOException failure) {
+                services.log().notice("The decision to take over is revoked, because " + server + " cannot confirm it: " + failure.getMessage());
                 doubted.set(true);
             }
         });

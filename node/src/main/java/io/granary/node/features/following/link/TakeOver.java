@@ -27,7 +27,7 @@ import java.util.function.Function;
  * <p>WHY NO WRITE IS LOST OR REFUSED FOR LONG. At no time do both sides accept writes, because 3 comes before 5. The runner may fail in
  * between. Then the next runner searches for the decision before it follows the upstream ({@link TakeOverRecovery}). If there is one, and
  * the upstream still refuses writes, it does step 5. Otherwise it lets the upstream accept writes again. Step 4 ends only when this node is
- * surely the owner of the slot and its replicas have the decision. Once the runner has begun step 4, it goes back only if an operator stops the
+ * surely the owner of the slot and its replicas have the decision. Once a process has begun step 4, it goes back only if an operator stops the
  * plan.
  *
  * <p>The runner may also fail during step 5, when only some nodes accept writes. So the decision stays until all nodes know that the

@@ -21,6 +21,7 @@ final class TakeOverRecovery {
 
     private static final long ASK_AGAIN_NANOS = 20_000_000;
     private static final int ANSWER_MS = 2000;
+    private static final String TAKING_OVER = "the cluster is taking over";
 
     private final LinkServices services;
     private final Decision decision;
@@ -75,12 +76,20 @@ final class TakeOverRecovery {
      * to take over, this node completes that.
      */
     @Nullable String reasonToWait(FollowPlan plan) throws IOException {
-        clean = null;
-        check.forget();
-        decision.revokeUnlessConfirmed(plan);
+        if (!turn.tryLock()) {
+            // a decision must not be revoked while this node completes it
+            return TAKING_OVER;
+        }
+        try {
+            clean = null;
+            check.forget();
+            decision.revokeUnlessConfirmed(plan);
+        } finally {
+            turn.unlock();
+        }
         if (decision.isStored(plan)) {
             beginToSettle(plan, List.of());
-            return "the cluster is taking over";
+            return TAKING_OVER;
         }
         ClusterView view = services.view().get();
         List<NodeView> others = view.nodes().stream().filter(node -> node.linked() && !node.id().equals(view.myself().id())).toList();

@@ -76,6 +76,20 @@ class HiddenTakeOverTest {
         }
     }
 
+    /** As after a restart of the runner: its former process has sent the request, and the present one wants to undo the take-over. */
+    @Simulated
+    void aRequestFromBeforeTheCheckOfAnUndoEndsNoPlan() throws IOException {
+        try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3);
+                Connection earlier = Connection.to(cluster.node(1).port())) {
+            String runner = cluster.node(0).id().toString();
+            assertThat(ask(cluster.node(1), "CLUSTER", "FOLLOW", "RUNNER", runner)).isEqualTo("OK");
+
+            assertThat(earlier.ask("CLUSTER", "FOLLOW", "END", runner).text()).contains("has been replaced");
+            assertThat(hasTakenOver(cluster.node(1))).isFalse();
+            assertThat(ask(cluster.node(1), "CLUSTER", "FOLLOW", "END", runner)).isEqualTo("OK");
+        }
+    }
+
     @Simulated
     void aDecisionThatWasUndoneIsNotCompletedLater() throws IOException {
         try (SourceNode source = SourceNode.start(); EmbeddedCluster cluster = follow(source, 3)) {
