@@ -97,8 +97,8 @@ public final class SlotMoves {
     /**
      * Executes a request that was not {@linkplain #refusal refused}, and stores the change.
      *
-     * <p>A tool sends five such requests for each of thousands of slots, one after the other. So only the two at the target
-     * wait for the disk. No other node would tell the target after a power cut that it has the slot, and it would delete the keys.
+     * <p>Only IMPORTING and NODE at the target wait for the disk. After a power cut, no other node would tell the target that it has the
+     * slot, so the target would delete the keys. The other three requests do not wait, because a tool moves thousands of slots.
      */
     public void apply(OperatorRequest.SetSlot request) {
         switch (request) {

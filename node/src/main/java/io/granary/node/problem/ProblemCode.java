@@ -98,7 +98,7 @@ public enum ProblemCode {
     /** Its facts are {@code keys} and {@code bytes}. */
     KEYS_FLUSHED("If this was a mistake, bring the keys back with granary undo"),
     /** Its facts are {@code source}, and {@code refusal}: 1 if the old server refuses writes after a take-over that has failed. */
-    FOLLOWING_STALLED("Correct what the cause names, or end the following"),
+    FOLLOWING_STALLED("Correct what the cause names. Otherwise repeat a take-over that cannot be undone, or end the following"),
     /** The node of the problem does not tell its standalone and Sentinel ports. */
     SENTINEL_PORTS("Upgrade the other node, and allow masteruser the command CLUSTER PORTS"),
     SOURCE_FAILED("Start the database or service, or correct the definition of the source"),

@@ -74,7 +74,8 @@ final class Advice {
                             + only(replica, "CONFIG SET maxmemory " + node.maxMemory()))
                     .orElse(problem.advice());
             case CERTIFICATE_EXPIRES -> "Replace its files, and run " + survey.command("call", "CONFIG SET tls-auto-reload-interval 60");
-            case FOLLOWING_STALLED -> problem.number("refusal", 0) == 1 ? "Bring this node back, or run " + survey.command("take-over", "")
+            case FOLLOWING_STALLED -> problem.number("refusal", 0) == 1
+                    ? "Bring back the node that may have taken over, or run " + survey.command("take-over", "")
                     : "It continues by itself when the cause has ended. To give up the move, run " + survey.command("following", "--stop");
             case SITE_UNCONFIRMED, SITE_CLOSED, SITE_SWITCHING, OTHER_SITE_SILENT, OTHER_SITE_UNPAIRED, STANDBY_MISSING, STANDBY_HELD,
                     STANDBY_BEHIND, STANDBY_COPYING -> starting(survey.owners()).orElse(new SiteAdvice(survey, problem).text());

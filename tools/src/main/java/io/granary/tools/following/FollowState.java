@@ -87,7 +87,7 @@ public record FollowState(String source, String phase, boolean tls, String user,
     /** The reasons why links stand still or why there are none, and why the old server refuses writes. */
     public List<String> problems() {
         Stream<String> refusal = Stream.ofNullable(document.path("refusal").textValue())
-                .map(cause -> cause + ". Bring this node back, or repeat granary take-over");
+                .map(cause -> cause + ". Bring that node back, or repeat granary take-over");
         return Stream.concat(refusal, problemsOfLinks().stream()).toList();
     }
 

@@ -153,7 +153,7 @@ public final class TrialCluster implements AutoCloseable {
         return nodes;
     }
 
-    /** A client of the cluster that has these nodes. */
+    /** A client of the cluster that has these nodes. It logs in as the default user. */
     static ClusterConnection<Address> client(List<Address> addresses, Access access) {
         return new ClusterConnection<>(addresses, redirection -> Address.parse(redirection.split(" ")[2]),
                 node -> Connection.over(access.connect(node)).timeoutMs(access.timeoutMs()),
