@@ -38,14 +38,14 @@ class LargeSearchesTest {
     @TempDir
     private Path folder;
 
-    private RedisServer start() throws IOException {
+    private RedisServer start(String... directives) throws IOException {
         Path launcher = Files.createTempFile(folder, "server", "");
         Files.writeString(launcher, "#!/bin/sh\nGRANARY_HEAP=64m exec '" + TestDistribution.built() + "/bin/granary-server' \"$@\"\n");
-        return start(Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------")));
+        return start(Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------")), directives);
     }
 
-    private static RedisServer start(Path launcher) {
-        return RedisServer.run(launcher.toString(), "--cluster-enabled", "yes");
+    private static RedisServer start(Path launcher, String... directives) {
+        return RedisServer.run(launcher.toString(), Stream.concat(Stream.of("--cluster-enabled", "yes"), Stream.of(directives)).toArray(String[]::new));
     }
 
     /** Makes a cluster with an index. Document {@code i} has the number {@code i}, and is the farther from the origin, the higher it is. */
@@ -161,12 +161,13 @@ class LargeSearchesTest {
     @Test
     @Tag("soak")
     void aSearchWaitsUntilAnIndexHasReadAllKeys() throws IOException, InterruptedException {
-        try (RedisServer first = start(); RedisServer second = start()) {
+        try (RedisServer first = start(); RedisServer second = start("--io-threads", "1")) {
             fill(first, second, 200_000, 2);
-            long process = Long.parseLong(first.ask("INFO", "server").text().replaceAll("(?s).*\\sprocess_id:(\\d+).*", "$1"));
+            long process = Long.parseLong(second.ask("INFO", "server").text().replaceAll("(?s).*\\sprocess_id:(\\d+).*", "$1"));
             assertThat(ask(first, "FT.CREATE again PREFIX 1 doc: SCHEMA filler TEXT").text()).isEqualTo("OK");
             CompletableFuture<Frame> found = later(first, "FT.SEARCH again * LIMIT 0 0");
-            await().pollInterval(Duration.ofMillis(5)).until(() -> first.ask("INFO", "clients").text().contains("blocked_clients:1"));
+            // with one event loop, the node has begun to count its wait when it shows the blocked request
+            await().pollInterval(Duration.ofMillis(5)).until(() -> second.ask("INFO", "clients").text().contains("blocked_clients:1"));
             // the node gives up its wait after 13.5 s, and the search has failed after 15 s. So the time for the signal belongs to the pause
             long continuedNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(13_600);
             ProcessMachine.signal(process, "STOP");
