@@ -22,7 +22,7 @@ class DifferentialTest {
 
     private static final int REQUESTS = 120;
     /** Redis 7.0 writes 17 digits of a score. Later versions write the fewest digits that have the same value. */
-    private static final Pattern LONG_NUMBER = Pattern.compile("\\d\\.\\d{12,}e[+-]\\d+");
+    private static final Pattern WITH_EXPONENT = Pattern.compile("\\d(\\.\\d+)?e[+-]\\d+");
 
     @Test
     void randomRequestsAreAnsweredAsByRedisServer() {
@@ -98,6 +98,6 @@ class DifferentialTest {
         if (request.startsWith("KEYS ") && !reply.isError()) {
             return reply.items().stream().map(CliText::of).sorted().toList().toString();
         }
-        return LONG_NUMBER.matcher(CliText.of(reply)).replaceAll(number -> Double.valueOf(number.group()).toString());
+        return WITH_EXPONENT.matcher(CliText.of(reply)).replaceAll(number -> Double.valueOf(number.group()).toString());
     }
 }
