@@ -256,6 +256,11 @@ public final class Node implements Server {
         return peers.cluster();
     }
 
+    /** Whether the node has the users, functions and settings of its cluster, so that no client will have to wait for them. */
+    public boolean hasArrived() {
+        return peers.agreement().hasArrived();
+    }
+
     /** The node's part in replication. */
     public Replication replication() {
         return copies.replication();

@@ -79,7 +79,7 @@ public final class EmbeddedNode {
      */
     boolean isContentWith(int nodes) {
         ClusterView view = view();
-        return view.ok() && isInSync() && view.nodes().size() == nodes && view.nodes().stream()
+        return view.ok() && isInSync() && running().hasArrived() && view.nodes().size() == nodes && view.nodes().stream()
                 .noneMatch(each -> each.is(NodeFlag.HANDSHAKE) || each.is(NodeFlag.PFAIL) || each.is(NodeFlag.FAIL));
     }
 

@@ -168,6 +168,11 @@ public final class Agreement implements AutoCloseable {
         return catchingUp || condition.arriving();
     }
 
+    /** Whether clients neither wait nor will have to. A new node lets them wait only when it has heard of another document. */
+    public boolean hasArrived() {
+        return !isCatchingUp() && !sharing.state().isNew();
+    }
+
     /**
      * Begins to agree with the other nodes. The node has loaded its data. Returns when it has what the others had when it asked them, or
      * when no other node can tell.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeFlag;
+import io.granary.node.kit.OneRequest;
 import io.granary.node.simulation.Simulated;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -62,6 +63,16 @@ class ClusterPlanTest {
             }
             await().until(() -> primary.view().myself().is(NodeFlag.REPLICA));
             cluster.awaitOk();
+        }
+    }
+
+    /** A new node answers LOADING until it has the shared settings of its cluster, such as the promise. */
+    @Simulated
+    void eachNodeServesClientsAfterTheStart() {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, "--cluster-promise", "on", "--repl-diskless-sync-delay", "0")) {
+            for (int round = 0; round < 20; round++) {
+                assertThat(cluster.nodes()).map(node -> OneRequest.ask(node, "DBSIZE")).containsOnly("0");
+            }
         }
     }
 }

@@ -109,7 +109,7 @@ class SlotMovesCutShortTest extends MovingSlots {
     void aReplicaThatIsPromotedInTheMiddleRemovesWhatHasCome() throws IOException {
         beginAMoveThatStandsStill(1);
         Connection replica = connect(4);
-        await().until(() -> cluster.node(4).isInSync() && keysIn(replica, 0, 1000) > 0);
+        await().until(() -> keysIn(replica, 0, 1000) > 0);
         assertThat(replica.text("DBSIZE")).as("replicas hide it, too").isEqualTo("0");
         cluster.node(1).stop();
         source.call("CONFIG", "SET", "rdb-key-save-delay", 0);
