@@ -145,7 +145,9 @@ class GroupsThroughFailoverTest {
         try (Connection operator = Connection.raw(running(cluster, source, false).port())) {
             assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", text, text, "NODE", target.hex())).isEqualTo("OK");
         }
-        await().atMost(PATIENCE).until(() -> any.view().owner(slot).id().equals(target));
+        // until the source knows the result, it refuses to take the slot back
+        await().atMost(PATIENCE).until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning)
+                .allMatch(node -> node.view().owner(slot).id().equals(target)));
     }
 
     @Simulated
