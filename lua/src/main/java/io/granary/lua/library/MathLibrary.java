@@ -15,7 +15,8 @@ public final class MathLibrary {
     /** A new table with the functions. */
     public static LuaTable table() {
         LibraryTable math = new LibraryTable(28);
-        add(math, "abs", Math::abs);
+        // the only function that changes the sign of NaN
+        math.add("abs", call -> Math.abs(call.number(1)));
         add(math, "acos", Math::acos);
         add(math, "asin", Math::asin);
         add(math, "atan2", Math::atan2);
