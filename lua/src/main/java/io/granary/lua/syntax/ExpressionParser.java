@@ -73,7 +73,7 @@ abstract class ExpressionParser {
         BinaryOperator operator = BinaryOperator.of(tokens.token());
         while (operator != null && operator.left > limit) {
             tokens.advance();
-            left = isNumber(left) && operator.isArithmetic() ? left : read(left);
+            left = isNumber(left) && (operator.isArithmetic() || operator == BinaryOperator.AND) ? left : read(left);
             left = binary(operator, left, expression(operator.right));
             operator = BinaryOperator.of(tokens.token());
         }
@@ -89,6 +89,9 @@ abstract class ExpressionParser {
         if (operator == UnaryOperator.MINUS && operand instanceof Expression.Constant(Double number) && !number.isNaN()) {
             return new Expression.Constant(-number);
         }
+        if (operator == UnaryOperator.NOT && isNumber(operand)) {
+            return new Expression.Constant(false);
+        }
         return new Expression.Unary(operator, read(operand), tokens.lastLine());
     }
 
@@ -100,10 +103,10 @@ abstract class ExpressionParser {
                 return new Expression.Constant(folded);
             }
         }
-        Expression operand = read(right);
         if (operator == BinaryOperator.AND || operator == BinaryOperator.OR) {
-            return logical(operator, read(left), operand);
+            return logical(operator, left, right);
         }
+        Expression operand = read(right);
         if (operator == BinaryOperator.CONCAT) {
             return concatenation(read(left), operand);
         }
@@ -126,9 +129,9 @@ abstract class ExpressionParser {
     private Expression logical(BinaryOperator operator, Expression left, Expression right) {
         if (left instanceof Expression.Constant(Object value)
                 && operator == BinaryOperator.AND == (value != null && value != Boolean.FALSE)) {
-            return parenthesized(right);
+            return isNumber(right) ? right : parenthesized(read(right));
         }
-        return new Expression.Binary(operator, left, right, tokens.lastLine());
+        return new Expression.Binary(operator, left, read(right), tokens.lastLine());
     }
 
     private Expression concatenation(Expression left, Expression right) {
