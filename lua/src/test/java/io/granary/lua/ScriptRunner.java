@@ -2,6 +2,7 @@ package io.granary.lua;
 
 import io.granary.lua.interpreter.Chunk;
 import io.granary.lua.interpreter.LuaEngine;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
@@ -65,7 +66,7 @@ final class ScriptRunner {
         FutureTask<Object> results = new FutureTask<>(() -> Results.first(engine.run(wrapper)));
         new Thread(null, results, "script", STACK_BYTES).start();
         try {
-            return withoutAddresses(results.get().toString());
+            return withoutAddresses(new String(((LuaString) results.get()).bytes(), StandardCharsets.ISO_8859_1));
         } catch (InterruptedException | ExecutionException e) {
             throw new IllegalStateException(e);
         }
