@@ -279,6 +279,10 @@ public final class Votes {
         if (primary.isBackWithNoLessThan(request.offset()) && !ordered) {
             return "its master is back, and has no less data";
         }
+        // The candidate asks for slots of a hand-over that its sibling has missed. Two primaries of a shard would contest each other for ever.
+        if (!primary.isVoter() && !ordered && hasWorkingSuccessor(primary)) {
+            return "its master has a successor";
+        }
         LastVote last = lastVotes.get(primary);
         if (last != null) {
             long leftMs = pauseMs(last, candidate, request) - (state.nowMs - last.atMs);
@@ -298,6 +302,11 @@ public final class Votes {
             }
         }
         return staleClaim(request);
+    }
+
+    private boolean hasWorkingSuccessor(Node former) {
+        return state.nodes().stream().anyMatch(node ->
+                node.isVoter() && !node.isFailing() && node.configEpoch > former.configEpoch && node.shard().equals(former.shard()));
     }
 
     private void noteVote(Node primary, Node candidate) {

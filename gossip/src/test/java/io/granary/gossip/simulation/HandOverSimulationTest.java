@@ -26,7 +26,7 @@ final class HandOverSimulationTest {
     static LongStream seeds() {
         return Seeds.ofSimulation(
                 SEEDS_OF_A_BUILD, 98, 128, 139, 144, 167, 212, 269, 276, 292, 397, 542, 554, 564, 702, 766, 802, 982, 1177,
-                1235, 1238, 1348, 1356, 1461, 1724, 1874, 1957, 2003, 2278, 2413, 261226111512L);
+                1235, 1238, 1348, 1356, 1461, 1724, 1874, 1957, 2003, 2278, 2413, 261226111512L, 261229130578L, 261229130746L);
     }
 
     @ParameterizedTest(name = "seed {0}")
