@@ -128,6 +128,9 @@ final class HandOverKeepsWrites implements Invariant {
             excused.add(write);
         }
         slot.acknowledged.removeAll(excused);
+        if (handedOver && hasReplicaOfPredecessor(node.view())) {
+            slot.acknowledged.replaceAll(write -> new Acknowledged(write.id, false));
+        }
         slot.services.addLast(new Service(node, node.incarnation(), shard, epoch, has, excused));
     }
 
