@@ -15,7 +15,7 @@ public final class MathLibrary {
     /** A new table with the functions. */
     public static LuaTable table() {
         LibraryTable math = new LibraryTable(28);
-        // the only function that changes the sign of NaN
+        // C clears the sign of NaN here, and the other functions keep it.
         math.add("abs", call -> Math.abs(call.number(1)));
         add(math, "acos", Math::acos);
         add(math, "asin", Math::asin);

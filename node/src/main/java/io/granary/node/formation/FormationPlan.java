@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>WHY THERE ARE NOT TWO CLUSTERS. There is one founder. A node introduces itself to strangers only while it is blank, or
  * when it owns only its first share and the founder's cluster lacks it. So two existing clusters do not become one,
- * whatever the list says.
+ * whatever the list says. But a MEET names only an address: if the founder loses its volume just before it, two partial clusters can remain.
  *
  * <p>WHAT IS LEFT TO THE OPERATOR. A founder that loses its volume between its own share and the others', and shards of
  * which no copy is left: slots whose owner is gone for good are not reassigned.

@@ -145,7 +145,7 @@ class GroupsThroughFailoverTest {
         try (Connection operator = Connection.raw(running(cluster, source, false).port())) {
             assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", text, text, "NODE", target.hex())).isEqualTo("OK");
         }
-        // until the source knows the result, it refuses to take the slot back
+        // The source refuses to take the slot back until it knows the result of the move.
         await().atMost(PATIENCE).until(() -> cluster.nodes().stream().filter(EmbeddedNode::isRunning)
                 .allMatch(node -> node.view().owner(slot).id().equals(target)));
     }

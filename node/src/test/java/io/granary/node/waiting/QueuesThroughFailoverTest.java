@@ -93,7 +93,7 @@ class QueuesThroughFailoverTest {
             assertThat(operator.cli("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", Integer.toString(slot), Integer.toString(slot),
                     "NODE", to.id().hex())).isEqualTo("OK");
         }
-        // until the source knows the result, it refuses to take the slot back
+        // The source refuses to take the slot back until it knows the result of the move.
         await().atMost(PATIENCE).until(() -> to.view().isMine(slot) && !from.view().isMine(slot));
     }
 
