@@ -34,7 +34,7 @@ final class RandomStreamCommands {
             case 12, 13, 14 -> "XRANGE " + key() + " " + low() + " " + high() + count();
             case 15, 16, 17 -> "XREVRANGE " + key() + " " + high() + " " + low() + count();
             case 18, 19 -> "XREAD" + count() + " STREAMS " + key() + " " + key() + " " + oneOf("0", "$", id()) + " " + id();
-            case 20 -> "XSETID " + key() + " " + newId() + oneOf("", " ENTRIESADDED 5000", " ENTRIESADDED 1 MAXDELETEDID " + id());
+            case 20 -> "XSETID " + key() + " " + highestId() + oneOf("", " ENTRIESADDED 5000", " ENTRIESADDED 1 MAXDELETEDID " + id());
             case 21 -> oneOf("DEL ", "XLEN ", "TYPE ") + key();
             case 22 -> oneOf("RENAME ", "COPY ") + key() + " " + key();
             default -> "SET " + oneOf("d", "e") + " text";
@@ -53,6 +53,12 @@ final class RandomStreamCommands {
     private String newId() {
         lastMs += random.nextInt(3);
         return random.nextInt(40) == 0 ? oneOf(BAD_IDS) : lastMs + oneOf("-*", "-*", "-" + random.nextInt(300), "");
+    }
+
+    /** Redis 7.0 lets XSETID go below the ID of a deleted entry. Later versions refuse that, as Granary does. */
+    private String highestId() {
+        lastMs++;
+        return newId();
     }
 
     private String id() {
