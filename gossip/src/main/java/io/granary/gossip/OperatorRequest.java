@@ -1,12 +1,21 @@
 package io.granary.gossip;
 
 import io.granary.slots.SlotSet;
+import org.jspecify.annotations.Nullable;
 
 /** A change that an operator asks for with a CLUSTER command; checked and answered by the machine. */
 public sealed interface OperatorRequest {
 
-    /** The ports are unchecked, so that the error can name them. */
-    record Meet(String ip, long port, long busPort) implements OperatorRequest {}
+    /**
+     * The ports are unchecked, so that the error can name them.
+     *
+     * @param expected the only node that may join at this address; null for any node
+     */
+    record Meet(String ip, long port, long busPort, @Nullable NodeId expected) implements OperatorRequest {
+        public Meet(String ip, long port, long busPort) {
+            this(ip, port, busPort, null);
+        }
+    }
 
     /** The slot numbers are in range and in the order of the command. A repeated slot is refused here. */
     record AddSlots(int[] slots) implements OperatorRequest {}

@@ -135,7 +135,7 @@ final class Operators {
     }
 
     private Outcome meet(OperatorRequest.Meet meet) {
-        return membership.meet(meet.ip(), meet.port(), meet.busPort())
+        return membership.meet(meet.ip(), meet.port(), meet.busPort(), meet.expected())
                 ? OK
                 : error("Invalid node address specified: " + meet.ip() + ":" + meet.port());
     }

@@ -8,7 +8,9 @@ import io.granary.gossip.state.Blacklist;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Node;
+import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The members of the cluster and their addresses. This class adds, moves and removes nodes.
@@ -44,13 +46,13 @@ public final class Membership {
         this.pinging = pinging;
     }
 
-    /** Begins to meet the node at an IP address. Returns false if a port is out of range. */
-    public boolean meet(String ip, long port, long busPort) {
+    /** Begins to meet the node at an IP address, but no other than the expected one. Returns false if a port is out of range. */
+    public boolean meet(String ip, long port, long busPort, @Nullable NodeId expected) {
         if (port <= 0 || port > 65535 || busPort <= 0 || busPort > 65535) {
             return false;
         }
         boolean tls = state.settings.tlsCluster();
-        handshake(ip, tls ? 0 : (int) port, tls ? (int) port : 0, (int) busPort, true);
+        handshake(ip, tls ? 0 : (int) port, tls ? (int) port : 0, (int) busPort, expected == null, expected);
         return true;
     }
 
@@ -65,7 +67,7 @@ public final class Membership {
             return;
         }
         handshake(ip, clientPort(header.port(), header.secondPort()), tlsPort(header.port(), header.secondPort()),
-                header.busPort(), false);
+                header.busPort(), false, null);
     }
 
     /** Whether a stranger may become a member. A node that knows no owner of slots is the newcomer itself, and may join any cluster. */
@@ -79,12 +81,13 @@ public final class Membership {
                 + "(cluster-promise). Start it with Granary 0.3, or run 'granary promise off'");
     }
 
-    private void handshake(String ip, int port, int tlsPort, int busPort, boolean meet) {
+    private void handshake(String ip, int port, int tlsPort, int busPort, boolean meet, @Nullable NodeId expected) {
         int handshakes = 0;
         for (Node node : state.nodes()) {
             if (node.is(NodeFlag.HANDSHAKE)) {
                 handshakes++;
-                if (node.ip.equals(ip) && node.busPort == busPort && node.port == port && node.tlsPort == tlsPort) {
+                if (node.ip.equals(ip) && node.busPort == busPort && node.port == port && node.tlsPort == tlsPort
+                        && Objects.equals(node.expected, expected)) {
                     return;
                 }
             }
@@ -95,6 +98,7 @@ public final class Membership {
         Node node = new Node(NodeId.random(state.random), NodeId.randomHex(state.random), state.nowMs);
         node.flags.add(NodeFlag.HANDSHAKE);
         node.meet = meet;
+        node.expected = expected;
         node.ip = ip;
         node.port = port;
         node.tlsPort = tlsPort;
@@ -143,7 +147,7 @@ public final class Membership {
 
     /**
      * A node in the handshake state has answered with its own ID. Returns whether it joins the table under that ID, which is
-     * false if the table already contains it, or if the node is not admitted.
+     * false if the table already contains it, or if the node is not expected or not admitted.
      */
     public boolean shakeHands(Link link, BusHeader header) {
         Node node = link.peer();
@@ -152,6 +156,10 @@ public final class Membership {
             if (known != state.myself) {
                 updateAddress(known, link, header);
             }
+            remove(node);
+            return false;
+        }
+        if (node.expected != null && !node.expected.equals(header.sender())) {
             remove(node);
             return false;
         }
@@ -165,6 +173,9 @@ public final class Membership {
         node.flags.remove(NodeFlag.HANDSHAKE);
         node.flags.add(header.isPrimary() ? NodeFlag.PRIMARY : NodeFlag.REPLICA);
         state.learned(false);
+        if (node.expected != null) {
+            links.meet(node, link);
+        }
         pinging.announce();
         pinging.grown();
         return true;

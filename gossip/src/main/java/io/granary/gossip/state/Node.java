@@ -104,6 +104,9 @@ public final class Node {
     /** Whether the first message to the node is a MEET, so that the node adds this one to its table. */
     public boolean meet;
 
+    /** The ID with which the node must answer its handshake. It gets its MEET only then. Null if any ID will do. */
+    public @Nullable NodeId expected;
+
     /**
      * Whether this node has met the node, and the node may not have added this one to its table yet. {@code metMs} is when this node
      * last sent it a MEET.

@@ -53,6 +53,23 @@ final class MembershipTest {
     }
 
     @Test
+    void aMeetingWithAnExpectedNodeAddsNoOtherNodeAtItsAddress() {
+        Machine one = neighbourhood.machine();
+        Machine two = neighbourhood.machine();
+        NodeId former = two.id();
+        two.stop();
+        two.disk = null;
+        two.start();
+        one.ask(new OperatorRequest.Meet("127.0.0.1", two.port, two.port + 10000, former));
+        neighbourhood.pass(500);
+        assertEquals(List.of(1, 1), List.of(one.view.nodes().size(), two.view.nodes().size()));
+        one.ask(new OperatorRequest.Meet("127.0.0.1", two.port, two.port + 10000, two.id()));
+        neighbourhood.pass(500);
+        assertTrue(one.sees(two).linked());
+        assertTrue(two.sees(one).linked());
+    }
+
+    @Test
     void gossipMakesEverybodyKnown() {
         List<Machine> members = neighbourhood.cluster(6);
         for (Machine member : members) {

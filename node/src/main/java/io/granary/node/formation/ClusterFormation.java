@@ -1,6 +1,7 @@
 package io.granary.node.formation;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
@@ -165,8 +166,8 @@ public final class ClusterFormation implements AutoCloseable {
                 yield false;
             }
             case Step.TakeSlots take -> takeSlots(take);
-            case Step.Meet(List<Step.Place> places) -> {
-                places.forEach(this::meet);
+            case Step.Join(NodeId id, Step.Place place) -> {
+                meet(place, id);
                 yield true;
             }
             case Step.Follow(String primary) -> follow(primary);
@@ -198,7 +199,7 @@ public final class ClusterFormation implements AutoCloseable {
                     + take.first() + " to " + take.last());
         }
         if (taken && take.founder() != null) {
-            meet(take.founder());
+            meet(take.founder().place(), take.founder().id());
         }
         return taken;
     }
@@ -211,9 +212,9 @@ public final class ClusterFormation implements AutoCloseable {
         return follows;
     }
 
-    private void meet(Step.Place place) {
+    private void meet(Step.Place place, @Nullable NodeId expected) {
         log.verbose("Meeting " + place);
-        ask(new OperatorRequest.Meet(place.ip(), place.port(), place.busPort()));
+        ask(new OperatorRequest.Meet(place.ip(), place.port(), place.busPort(), expected));
     }
 
     /**
@@ -245,7 +246,7 @@ public final class ClusterFormation implements AutoCloseable {
     private void learnOwnAddress(List<SeedReport> reports) {
         Step.Place own = announcedIp.isEmpty() ? FormationPlan.ownAddress(cluster.view(), reports) : null;
         if (own != null) {
-            meet(own);
+            meet(own, null);
         }
     }
 
@@ -268,7 +269,7 @@ public final class ClusterFormation implements AutoCloseable {
     }
 
     private void findMembers() throws InterruptedException {
-        FormationPlan.strays(cluster.view(), survey()).forEach(this::meet);
+        FormationPlan.strays(cluster.view(), survey()).forEach(place -> meet(place, null));
         places.retired(cluster.view()).forEach(this::forget);
     }
 

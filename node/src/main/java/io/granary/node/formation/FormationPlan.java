@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>WHY THERE ARE NOT TWO CLUSTERS. There is one founder. A node introduces itself to strangers only while it is blank, or
  * when it owns only its first share and the founder's cluster lacks it. So two existing clusters do not become one,
- * whatever the list says. But a MEET names only an address: if the founder loses its volume just before it, two partial clusters can remain.
+ * whatever the list says. A node meets a seed only under the ID that the seed has told: its blank successor would begin a second cluster.
  *
  * <p>WHAT IS LEFT TO THE OPERATOR. A founder that loses its volume between its own share and the others', and shards of
  * which no copy is left: slots whose owner is gone for good are not reassigned.
@@ -103,12 +103,12 @@ final class FormationPlan {
         }
         boolean hasShare = place > 0 && place < settings.primaries();
         if (!hasShare || !isFree(settings.share(place), me, reports)) {
-            return meet(cluster);
+            return join(cluster);
         }
         if (!(reports.getFirst() instanceof Told founder)) {
             return new Step.Wait(missing(0, reports));
         }
-        return isFounder(founder) ? take(place, place(founder)) : meet(cluster);
+        return isFounder(founder) ? take(place, join(founder)) : join(cluster);
     }
 
     /** Whether one of the seeds that are to be primaries does not answer, and may be this node with a share of slots to claim. */
@@ -166,7 +166,7 @@ final class FormationPlan {
         return settings.seeds().get(place) + " is missing (" + reason + ")";
     }
 
-    private Step take(int place, Step.@Nullable Place founder) {
+    private Step take(int place, Step.@Nullable Join founder) {
         return new Step.TakeSlots(settings.firstSlot(place), settings.firstSlot(place + 1) - 1, place + 1L, founder);
     }
 
@@ -187,7 +187,7 @@ final class FormationPlan {
             return new Step.Wait(place < 0 ? "none of the seeds that answer is this node" : missing(0, reports));
         }
         if (isFounder(founder) && isFree(mine, view.myself(), reports)) {
-            return meet(founder);
+            return join(founder);
         }
         return new Step.Wait("the first seed's cluster has other owners of this node's slots");
     }
@@ -320,8 +320,8 @@ final class FormationPlan {
                 .anyMatch(member -> !member.id().equals(me.id().hex()) && member.slots().intersects(slots)));
     }
 
-    private static Step.Meet meet(Told seed) {
-        return new Step.Meet(List.of(place(seed)));
+    private static Step.Join join(Told seed) {
+        return new Step.Join(new NodeId(seed.self().id()), place(seed));
     }
 
     private static Step.Place placeOf(NodeView node) {

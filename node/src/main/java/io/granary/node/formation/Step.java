@@ -1,6 +1,7 @@
 package io.granary.node.formation;
 
-import java.util.List;
+import io.granary.gossip.NodeId;
+import org.jspecify.annotations.Nullable;
 
 /** The next step of a node on its way into the cluster. */
 sealed interface Step {
@@ -12,14 +13,10 @@ sealed interface Step {
      * Claims free slots in the config epoch that belongs to this share, and then meets the founder. {@code founder} is null on the
      * founder itself.
      */
-    record TakeSlots(int first, int last, long configEpoch, Place founder) implements Step {}
+    record TakeSlots(int first, int last, long configEpoch, @Nullable Join founder) implements Step {}
 
-    /** Meets nodes, as with CLUSTER MEET. */
-    record Meet(List<Place> places) implements Step {
-        public Meet {
-            places = List.copyOf(places);
-        }
-    }
+    /** Meets the node with this ID, as with CLUSTER MEET. Nothing happens if another node has its place by now. */
+    record Join(NodeId id, Place place) implements Step {}
 
     /** Becomes a replica of the node with this ID. */
     record Follow(String primary) implements Step {}

@@ -180,10 +180,10 @@ final class FormationWorld {
                 take(me, take);
                 // the node may also stop before it meets the founder
                 if (take.founder() != null && !process.interrupted && random.nextInt(4) > 0) {
-                    join(me, at(take.founder().port()));
+                    join(me, take.founder());
                 }
             }
-            case Step.Meet(List<Step.Place> places) -> places.forEach(each -> join(me, at(each.port())));
+            case Step.Join join -> join(me, join);
             case Step.Follow(String id) ->
                 me.primary = identities.stream().filter(each -> each.id.equals(id)).findFirst().orElseThrow();
             case Step.Wait _, Step.Done _ -> { }
@@ -203,8 +203,9 @@ final class FormationWorld {
         me.epoch = take.configEpoch();
     }
 
-    private void join(Identity me, Identity other) {
-        if (!other.up) {
+    private void join(Identity me, Step.Join join) {
+        Identity other = at(join.place().port());
+        if (!other.up || !other.id.equals(join.id().hex())) {
             return;
         }
         if (me.cluster.size() > 1 && me.cluster != other.cluster) {
