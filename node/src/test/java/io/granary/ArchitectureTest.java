@@ -44,12 +44,14 @@ import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the rules of ARCHITECTURE.md that the compiler cannot check. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class ArchitectureTest {
 
     private static final String[] BELOW_NODE = {"io.granary.resp..", "io.granary.slots..", "io.granary.modules..", "io.granary.lua..",

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * the synopsis, so a new command is tested, too.
  */
 @Tag("seeded")
+@Tag("system")
 class EveryCommandTest {
 
     private static final long NOW_MS = 1_700_000_000_000L;

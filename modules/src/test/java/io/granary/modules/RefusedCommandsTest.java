@@ -37,6 +37,7 @@ class RefusedCommandsTest {
 
     @Test
     @Tag("seeded")
+    @Tag("system")
     void theyHaveChangedNothing() {
         List<Command<SlotCall>> commands = commands();
         Set<String> done = new HashSet<>();

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A search with TRUTH, while the vector set changes between its steps. */
+@Tag("system")
 class ExactSearchTest {
 
     private static final int FAR = 20_000;

@@ -16,9 +16,11 @@ import io.granary.slots.types.PackedParts;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A vector set changes during a snapshot. */
+@Tag("system")
 class VectorSnapshotTest {
 
     private static final int ELEMENTS = 400;

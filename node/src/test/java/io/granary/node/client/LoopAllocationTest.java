@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** An event loop creates no objects for GET and SET, from the read of a request to the write of its reply, also with memory groups. */
 @Tag("optimized")
 @Timeout(120)
+@Tag("system")
 class LoopAllocationTest {
 
     private static final int REQUESTS = 20_000;

@@ -12,12 +12,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Every command returns a reply, whatever its arguments are. No bug closes a connection, and a refused command has changed no data.
  */
+@Tag("system")
 class AnyArgumentsTest {
 
     private static final int REQUESTS = 4_000;

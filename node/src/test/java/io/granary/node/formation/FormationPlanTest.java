@@ -3,6 +3,7 @@ package io.granary.node.formation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.SlotSet;
+import io.granary.slots.tier.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -16,9 +17,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** How nodes with the same list of seeds form a cluster, in whatever order they start and stop. */
 class FormationPlanTest {
-
-    private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
-    private static final int SEEDS = Integer.getInteger("granary.seeds", 100);
 
     private static final String FORMED = """
             0 primary 0-5460, of 6
@@ -197,7 +195,7 @@ class FormationPlanTest {
     @Test
     @Tag("seeded")
     void whateverTheOrderOneClusterIsFormed() {
-        for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+        for (long seed : Seeds.of(30, 1000)) {
             FormationWorld trial = trial(seed, 0);
             for (int i = 0; i < trial.size(); i++) {
                 trial.start(i);
@@ -219,7 +217,7 @@ class FormationPlanTest {
     @Test
     @Tag("seeded")
     void whateverIsLostNothingIsStolenAndThereAreNeverTwoClusters() {
-        for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+        for (long seed : Seeds.of(30, 1000)) {
             assertThat(trial(seed, 4).clusters().size()).as("seed %d", seed).isLessThanOrEqualTo(1);
         }
     }

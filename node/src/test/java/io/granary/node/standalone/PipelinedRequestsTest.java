@@ -17,9 +17,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients of the standalone server that send further requests before they have the replies, while another node takes the server over. */
+@Tag("system")
 class PipelinedRequestsTest {
 
     private static final int CLIENTS_PER_NODE = 8;

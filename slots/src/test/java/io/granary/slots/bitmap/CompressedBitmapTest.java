@@ -115,6 +115,7 @@ final class CompressedBitmapTest {
     }
 
     @Test
+    @Tag("system")
     void aSparseBitmapNeedsLittleMemory() {
         try (InProcess server = server(true)) {
             server.ask("SETBIT a 4294967295 1");

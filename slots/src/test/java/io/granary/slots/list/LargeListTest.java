@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Commands on lists that grow beyond a packed value and shrink again, in random order, compared with lists of Java. */
 @Tag("seeded")
+@Tag("system")
 class LargeListTest {
 
     private static final List<String> KEYS = List.of("a", "b", "c");

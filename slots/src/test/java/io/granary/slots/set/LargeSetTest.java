@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Commands on sets that grow beyond a packed value and shrink again, in random order, compared with sets of Java. */
 @Tag("seeded")
+@Tag("system")
 class LargeSetTest {
 
     private static final List<String> KEYS = List.of("a", "b", "c", "d");

@@ -155,6 +155,7 @@ class ExpiredElementsTest {
 
     /** A snapshot needs the old leaves of a large hash, so removals copy them. */
     @Test
+    @Tag("system")
     void aStepWithoutMemoryEndsAndALaterOneGoesOn() {
         try (InProcess server = new InProcess(false, nowMs)) {
             ExpiredElements fields = fieldsOf(server);

@@ -81,6 +81,7 @@ final class SlotBalanceTest {
     }
 
     @Test
+    @Tag("system")
     void theSecondPlanIsEmpty() {
         for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
             List<Holder> holders = Holders.random(new Random(seed));
