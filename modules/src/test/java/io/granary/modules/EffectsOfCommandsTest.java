@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.transcript.InProcess;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -261,6 +262,21 @@ class EffectsOfCommandsTest {
             XGROUP DELCONSUMER s g c       -> XGROUP DELCONSUMER s g c
             XGROUP DESTROY s g             -> XGROUP DESTROY s g
             XGROUP DESTROY s g             ->
+            """;
+
+    private static final String STREAMS_FOR_OLDER_REPLICAS = """
+            XADD s KEEPREF 1-* a 1         -> XADD s 1-0 a 1
+            XADD s ACKED MAXLEN 9 2 a 2    -> XADD s 2-0 a 2
+            XADD s 3-0 a 3                 -> XADD s 3-0 a 3
+            XGROUP CREATE s g $            -> XGROUP CREATE s g $
+            XCLAIM s g c 0 2 FORCE JUSTID RETRYCOUNT 1 -> XCLAIM s g c 0 2-0 TIME 2000000000000 RETRYCOUNT 1 FORCE JUSTID LASTID 3-0
+            XADD s ACKED MAXLEN 0 4 a 4    -> MULTI; XADD s 4-0 a 4; XDEL s 3-0; XSETID s 4-0 MAXDELETEDID 0-1; XTRIM s MAXLEN 2; EXEC
+            XTRIM s MAXLEN 0 ACKED         ->
+            XDELEX s ACKED IDS 2 2 4       ->
+            XDELEX s IDS 2 2 9             -> XDEL s 2-0
+            XDELEX s DELREF IDS 1 2        -> XACK s g 2-0
+            XCLAIM s g c 0 4 FORCE JUSTID RETRYCOUNT 1 -> XCLAIM s g c 0 4-0 TIME 2000000000000 RETRYCOUNT 1 FORCE JUSTID LASTID 3-0
+            XACKDEL s g IDS 1 4            -> MULTI; XACK s g 4-0; XDEL s 4-0; EXEC
             """;
 
     /** Commands of Redis 8 and Valkey 9, which replicas get as commands of Redis 7.4 where that is possible. */
@@ -582,6 +598,12 @@ class EffectsOfCommandsTest {
     Stream<DynamicTest> ofCompressedBitmaps() {
         node.configure("bitmap-default-roaring", "yes");
         return inTurn(COMPRESSED_BITMAPS);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> ofStreamsForOlderReplicas() {
+        node.replicaLevel(FeatureLevel.BASE);
+        return inTurn(STREAMS_FOR_OLDER_REPLICAS);
     }
 
     @TestFactory

@@ -6,6 +6,7 @@ import io.granary.resp.Frame;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CallSettings;
 import io.granary.slots.command.ExpiredKeys;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.keyspace.SnapshotWalk;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.tier.Tier;
@@ -53,8 +54,9 @@ class PartOfCommandTest {
      * @param questions what replicas must also answer as the primary does, because the digest lacks it
      * @param accepted whether the command succeeds with any memory, perhaps with a smaller effect
      * @param first a change during a snapshot, while there is memory. Later changes then have to copy what belongs to the snapshot.
+     * @param level the feature level of the replica
      */
-    private record Row(List<String> data, List<String> questions, boolean accepted, String first, String command) {
+    private record Row(List<String> data, List<String> questions, boolean accepted, String first, FeatureLevel level, String command) {
         @Override
         public String toString() {
             return command + " after " + data.getFirst().substring(0, Math.min(20, data.getFirst().length()));
@@ -72,11 +74,13 @@ class PartOfCommandTest {
         List<String> data = new ArrayList<>();
         List<String> questions = new ArrayList<>();
         String first = "";
+        FeatureLevel level = FeatureLevel.LATEST;
         for (String line : lines()) {
             Matcher times = REPEATED_DATA.matcher(line);
             if (line.isEmpty()) {
                 data.clear();
                 questions.clear();
+                level = FeatureLevel.LATEST;
             } else if (line.startsWith("data: ")) {
                 data.add(expand(line.substring("data: ".length())));
             } else if (times.matches()) {
@@ -87,9 +91,11 @@ class PartOfCommandTest {
                 questions.add(expand(line.substring("compare: ".length())));
             } else if (line.startsWith("first: ")) {
                 first = line.substring("first: ".length());
+            } else if (line.startsWith("level: ")) {
+                level = FeatureLevel.valueOf(line.substring("level: ".length()));
             } else if (!line.startsWith("%")) {
                 boolean accepted = line.startsWith("accepted: ");
-                rows.add(new Row(List.copyOf(data), List.copyOf(questions), accepted, first, line.replaceFirst("^accepted: ", "")));
+                rows.add(new Row(List.copyOf(data), List.copyOf(questions), accepted, first, level, line.replaceFirst("^accepted: ", "")));
             }
         }
         return rows;
@@ -125,6 +131,7 @@ class PartOfCommandTest {
                 replica.prepare(each);
             }
             primary.record();
+            primary.replicaLevel(row.level());
             Frame reply = askWithLittleMemory(primary, row, duringSnapshot, cells, largest);
             List<List<String>> effects = primary.effects();
             for (List<String> effect : effects) {

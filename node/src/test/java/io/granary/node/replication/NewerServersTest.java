@@ -144,21 +144,6 @@ class NewerServersTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"XADD stream KEEPREF * a 1", "XTRIM stream MAXLEN 0 DELREF", "XDELEX stream IDS 1 1-1", "XACKDEL stream a IDS 1 1-1"})
-    void aPrimaryRefusesTheDeletionsOfStreamsThatValkeyLacks(String request) {
-        try (Peer primary = Peer.start(Kind.GRANARY); Peer replica = Peer.start(NewerServer.VALKEY)) {
-            primary.ask("XADD", "stream", "1-1", "a", "1");
-            primary.ask("XGROUP", "CREATE", "stream", "a", "0");
-            primary.ask("XREADGROUP", "GROUP", "a", "b", "STREAMS", "stream", ">");
-            replica.follow(primary.port());
-            replica.awaitLink();
-
-            assertThat(CliText.of(primary.ask(request.split(" ")))).contains("ERR This command needs feature level");
-            assertThat(primary.text("XLEN", "stream")).isEqualTo("1");
-        }
-    }
-
     /** Only the released entries look different: Redis shows them as those of a consumer without a name. */
     @Test
     void redisLoadsAFileOfGranary() throws IOException {
@@ -198,7 +183,7 @@ class NewerServersTest {
             Peer primary = granaryFollows ? other : granary;
             Peer replica = granaryFollows ? granary : other;
             SharedCommands commands = SharedCommands.with(DataCommands.FAMILIES, other.connection(), Set.of());
-            // Granary must refuse what its replica cannot run. But Valkey shows the entries of XNACK as those of a consumer without a name.
+            // Granary must send only what its replica can run. But Valkey shows the entries of XNACK as those of a consumer without a name.
             SharedCommands writes = SharedCommands.with(DataCommands.FAMILIES, primary.connection(), granaryFollows ? Set.of() : Set.of("XNACK"));
             replica.follow(primary.port());
             replica.awaitLink();

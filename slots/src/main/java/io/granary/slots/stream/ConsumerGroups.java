@@ -79,10 +79,15 @@ public final class ConsumerGroups {
     }
 
     /** Removes an entry from the pending entries of all groups. Returns the number of groups for which it was pending. */
-    public int forget(StreamId entry) {
+    int forget(StreamId entry, @Nullable OlderEffects older) {
         int forgotten = 0;
         for (ConsumerGroup group : all()) {
-            forgotten += pending.remove(group.number(), entry.ms(), entry.sequence()) ? 1 : 0;
+            if (pending.remove(group.number(), entry.ms(), entry.sequence())) {
+                forgotten++;
+                if (older != null) {
+                    older.acknowledged(group, entry);
+                }
+            }
         }
         return forgotten;
     }

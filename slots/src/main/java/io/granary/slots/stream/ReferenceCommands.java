@@ -9,17 +9,14 @@ import static io.granary.slots.command.KeyFlag.UPDATE;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.Effects;
-import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.memory.MemoryExhaustedException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** XACKDEL and XDELEX: the commands that delete entries depending on the groups that refer to them. */
 public final class ReferenceCommands {
-
-    /** Replicas of Valkey and of Redis 7 know neither these commands nor their options in XADD and XTRIM. */
-    static final FeatureLevel LEVEL = FeatureLevel.RELEASE_3;
 
     private static final int KEY = 1;
     private static final int GROUP = 2;
@@ -48,14 +45,15 @@ public final class ReferenceCommands {
 
     /** Whether the command first acknowledges the entries. Then it ignores entries that are not pending for the group. */
     private final boolean acknowledges;
+    private final @Nullable OlderEffects older;
 
     private ReferenceCommands(SlotCall call, boolean acknowledges) {
         this.call = call;
         this.acknowledges = acknowledges;
+        this.older = OlderEffects.ifNeeded(call);
     }
 
     private void run() {
-        call.require(LEVEL);
         Request request = call.request();
         StreamValue stream = acknowledges ? StreamValue.toRead(call, KEY) : StreamValue.toWrite(call, KEY);
         DeletionOptions options = DeletionOptions.parse(call, acknowledges ? GROUP + 1 : KEY + 1);
@@ -78,8 +76,10 @@ public final class ReferenceCommands {
             try {
                 call.reply().integer(group == null || acknowledge(group, id) ? delete(stream, options, id) : NOT_FOUND);
             } catch (MemoryExhaustedException full) {
-                repeat(options, i);
-                GroupEffects.repeatForgotten(call, stream, id);
+                if (older == null) {
+                    repeat(options, i);
+                    GroupEffects.repeatForgotten(call, stream, id);
+                }
                 if (stream.length() < before) {
                     call.alsoChanged(call.store(), KEY, "xdel");
                 }
@@ -94,6 +94,9 @@ public final class ReferenceCommands {
     private boolean acknowledge(ConsumerGroup group, StreamId id) {
         boolean found = group.pending().remove(group.number(), id.ms(), id.sequence());
         call.changedMany(found ? 1 : 0);
+        if (found && older != null) {
+            older.acknowledged(group, id);
+        }
         return found;
     }
 
@@ -104,11 +107,14 @@ public final class ReferenceCommands {
                     return REFERRED_TO;
                 }
             }
-            case DELREF -> call.changedMany(stream.consumerGroups().forget(id));
+            case DELREF -> call.changedMany(stream.consumerGroups().forget(id, older));
             case KEEPREF -> { }
         }
         boolean deleted = stream.delete(id);
         call.changedMany(deleted ? 1 : 0);
+        if (deleted && older != null) {
+            older.deleted(id);
+        }
         return deleted || acknowledges ? DELETED : NOT_FOUND;
     }
 

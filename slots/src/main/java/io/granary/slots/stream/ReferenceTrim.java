@@ -16,13 +16,17 @@ final class ReferenceTrim {
     private final StreamTrim trim;
     private final ConsumerGroups groups;
     private final EntryCursor entry;
+    private final @Nullable OlderEffects older;
+    /** Whether an earlier entry has stayed. */
+    private boolean skipped;
     private long removed;
     private @Nullable StreamId lastRemoved;
 
-    ReferenceTrim(StreamValue stream, NodeWriter writer, StreamTrim trim) {
+    ReferenceTrim(StreamValue stream, NodeWriter writer, StreamTrim trim, @Nullable OlderEffects older) {
         this.stream = stream;
         this.writer = writer;
         this.trim = trim;
+        this.older = older;
         this.groups = stream.consumerGroups();
         this.entry = stream.entries();
     }
@@ -55,15 +59,22 @@ final class ReferenceTrim {
     private void remove(StreamId id) {
         boolean stays = trim.byLength() ? stream.length() <= trim.length() : !trim.isBefore(id.ms(), id.sequence());
         if (stays || trim.references() == References.ACKED && groups.refersTo(id)) {
+            skipped = true;
             return;
         }
         if (trim.references() == References.DELREF) {
-            groups.forget(id);
+            groups.forget(id, older);
+        }
+        if (skipped && older != null) {
+            older.beginGap(stream);
         }
         if (entry.find(id.ms(), id.sequence())) {
             writer.delete(entry);
             removed++;
             lastRemoved = id;
+            if (skipped && older != null) {
+                older.deleted(id);
+            }
         }
     }
 }

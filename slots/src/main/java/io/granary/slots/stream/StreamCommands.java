@@ -129,10 +129,14 @@ public final class StreamCommands {
         }
         StreamReply.id(call, id);
         call.changed(1, "xadd");
+        OlderEffects older = options.older();
+        if (older != null) {
+            older.added(id, idArg + 1);
+        }
         if (options.trim(stream) > 0) {
             call.alsoChanged(call.store(), 1, "xtrim");
         }
-        if (call.recording() && (given == null || options.isInexact())) {
+        if (call.recording() && older == null && (given == null || options.isInexact())) {
             options.rewrite(stream, given == null ? id : null);
         }
         if (hasOwnLimits) {
@@ -227,7 +231,7 @@ public final class StreamCommands {
         if (stream != null && removed > 0) {
             call.changedMany(removed);
             call.alsoChanged(call.store(), 1, "xtrim");
-            if (call.recording() && options.isInexact()) {
+            if (call.recording() && options.older() == null && options.isInexact()) {
                 options.rewrite(stream, null);
             }
         }

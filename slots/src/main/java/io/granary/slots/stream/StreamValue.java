@@ -189,12 +189,12 @@ public final class StreamValue {
     }
 
     /** Removes entries from the beginning. If the references of groups matter, returns the last removed ID, else null. */
-    @Nullable StreamId trim(StreamTrim trim) {
+    @Nullable StreamId trim(StreamTrim trim, @Nullable OlderEffects older) {
         NodeWriter writer = new NodeWriter(tree);
         if (trim.references() == References.KEEPREF) {
             writer.trim(trim);
             return null;
         }
-        return new ReferenceTrim(this, writer, trim).run();
+        return new ReferenceTrim(this, writer, trim, older).run();
     }
 }

@@ -37,6 +37,7 @@ final class TrimOptions {
     private long limit;
     private boolean limited;
     private @Nullable References references;
+    private @Nullable OlderEffects older;
     /** The last ID that a trim with regard to the groups' references has removed. */
     private @Nullable StreamId lastRemoved;
     private int at = FIRST_OPTION;
@@ -85,7 +86,7 @@ final class TrimOptions {
             limit = entries <= 0 ? DEFAULT_LIMIT : Math.min(entries, DEFAULT_LIMIT_MAX);
         }
         if (references != null) {
-            call.require(ReferenceCommands.LEVEL);
+            older = OlderEffects.ifNeeded(call);
         }
         inexact = approximate;
         return this;
@@ -195,15 +196,24 @@ final class TrimOptions {
         long before = stream.length();
         try {
             lastRemoved = stream.trim(new StreamTrim(
-                    length, minId, approximate, limit, references == null ? References.KEEPREF : references));
+                    length, minId, approximate, limit, references == null ? References.KEEPREF : references), older);
         } catch (MemoryExhaustedException _) {
             // If memory runs out, the remaining entries stay, on replicas as well.
             inexact = true;
-            if (references == References.DELREF) {
+            if (references == References.DELREF && older == null) {
                 GroupEffects.repeatForgotten(call, stream, stream.firstId());
             }
         }
-        return before - stream.length();
+        long removed = before - stream.length();
+        if (older != null) {
+            older.trimmed(stream, removed);
+        }
+        return removed;
+    }
+
+    /** The effects that replace the command, or null if replicas get the command itself or its {@link #rewrite}. */
+    @Nullable OlderEffects older() {
+        return older;
     }
 
     /** Whether the same options could remove more or fewer entries on a replica. */

@@ -134,7 +134,7 @@ class ConsumerGroupsTest {
             StreamId id = anyId();
             assertThat(groups.refersTo(id)).isEqualTo(model.values().stream()
                     .anyMatch(each -> each.pending.containsKey(id) || each.lastId.compareTo(id) < 0));
-            groups.forget(id);
+            groups.forget(id, null);
             model.values().forEach(each -> each.pending.remove(id));
         } else if (dice < (growing ? 300 : 900)) {
             StreamId id = anyId();

@@ -13,6 +13,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.command.Progress;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.commands.SlotCommands;
@@ -69,6 +70,7 @@ public final class InProcess implements Conversation {
     private int database;
     private long nowMs;
     private boolean recording;
+    private FeatureLevel replicaLevel = FeatureLevel.LATEST;
     private boolean preparing;
     private int pauses;
     private int streamDatabase;
@@ -132,6 +134,11 @@ public final class InProcess implements Conversation {
         recording = true;
     }
 
+    /** Sets the level that the readers of the effects have. */
+    public void replicaLevel(FeatureLevel level) {
+        replicaLevel = level;
+    }
+
     /** The requests that repeat what has changed since they were asked for last: each as its words. */
     public List<List<String>> effects() {
         List<List<String>> requests = new ArrayList<>();
@@ -172,6 +179,13 @@ public final class InProcess implements Conversation {
         @Override
         public boolean recording() {
             return recording;
+        }
+
+        @Override
+        public void require(FeatureLevel level) {
+            if (!replicaLevel.includes(level)) {
+                throw Errors.err("A replica lacks the feature level " + level);
+            }
         }
 
         @Override
