@@ -110,7 +110,8 @@ class StreamDeletionsTest {
         IntStream.rangeClosed(1, FIRST_ENTRIES).forEach(i -> requests.add("XADD %s " + i + " a " + i));
         for (String group : List.of("g", "h")) {
             requests.add("XGROUP CREATE %s " + group + " " + any(random, "0", "0", "$"));
-            requests.add("XREADGROUP GROUP " + group + " c COUNT " + random.nextInt(FIRST_ENTRIES) + " STREAMS %s >");
+            requests.add("XREADGROUP GROUP " + group + " c COUNT " + random.nextInt(FIRST_ENTRIES / 2, FIRST_ENTRIES) + " STREAMS %s >");
+            requests.add("XACK %s " + group + " " + ids(random, FIRST_ENTRIES, FIRST_ENTRIES));
         }
         IntStream.rangeClosed(1, random.nextInt(1, REQUESTS_MAX)).forEach(i -> requests.add(request(random, FIRST_ENTRIES + i)));
         requests.add("XINFO GROUPS %s");
@@ -120,7 +121,7 @@ class StreamDeletionsTest {
     private static String request(Random random, int nextId) {
         String group = any(random, "g", "h");
         String references = any(random, "KEEPREF", "DELREF", "ACKED", "ACKED");
-        String ids = random.ints(4, 1, nextId).mapToObj(Integer::toString).collect(joining(" "));
+        String ids = ids(random, 4, nextId);
         String threshold = Integer.toString(random.nextInt(nextId));
         String trim = any(random, "MAXLEN ", "MINID ") + any(random, threshold, "= " + threshold, "~ " + threshold, "~ " + threshold + " LIMIT 4");
         return any(random,
@@ -131,6 +132,10 @@ class StreamDeletionsTest {
                 "XREADGROUP GROUP " + group + any(random, " c", " d") + " COUNT 3 STREAMS %s >",
                 "XACK %s " + group + " " + ids,
                 "XACK %s " + group + " " + ids);
+    }
+
+    private static String ids(Random random, int count, int bound) {
+        return random.ints(count, 1, bound).mapToObj(Integer::toString).collect(joining(" "));
     }
 
     private static String any(Random random, String... choices) {
