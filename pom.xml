@@ -91,6 +91,8 @@
 
     <!-- What every JVM that runs Granary code is started with; the launchers in bin/ pass the same. -->
     <granary.jvm>-XX:+UseCompactObjectHeaders --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.netty.tryReflectionSetAccessible=true -Dio.netty.jfr.enabled=false --add-opens=java.base/java.nio=ALL-UNNAMED --add-exports=java.base/jdk.internal.vm=ALL-UNNAMED</granary.jvm>
+    <!-- javac runs once for each module, usually too short for the second compiler of the JVM. -->
+    <granary.javac.level>1</granary.javac.level>
     <granary.test.heap>1g</granary.test.heap>
     <granary.test.forks>4</granary.test.forks>
     <!-- For tests that keep the cores busy. Each further JVM would only compile the same code again. -->
@@ -433,8 +435,11 @@
             <compilerArgs>
               <arg>-Xlint:all,-processing,-classfile,-restricted</arg>
               <arg>-Werror</arg>
-              <!-- javac runs once for each module, too short for the second compiler of the JVM. -->
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
+              <arg>-J-XX:TieredStopAtLevel=${granary.javac.level}</arg>
+              <!-- The second compiler only takes the methods that run most often. -->
+              <arg>-J-XX:Tier4InvocationThreshold=50000</arg>
+              <arg>-J-XX:Tier4MinInvocationThreshold=10000</arg>
+              <arg>-J-XX:Tier4CompileThreshold=150000</arg>
               <arg>-J-XX:+UseSerialGC</arg>
               <!-- Most of what javac and its checks allocate is garbage at once. A small heap would cost a fifth of the time. -->
               <arg>-J-Xms1g</arg>
@@ -694,7 +699,7 @@
       </build>
     </profile>
     <profile>
-      <!-- ./mvnw -Prelease -Dmaven.test.skip=true deploy: adds sources and documentation, signs everything with the key of gpg, and uploads it
+      <!-- ./mvnw -T1 -Prelease -Dmaven.test.skip=true deploy: adds sources and documentation, signs everything with the key of gpg, and uploads it
            to Maven Central with the token of the server "central" in settings.xml. -->
       <id>release</id>
       <build>

@@ -12,6 +12,11 @@
   <name>Granary node</name>
   <description>The server</description>
 
+  <properties>
+    <!-- No other module is built beside this one, so the second compiler has a core to itself. -->
+    <granary.javac.level>4</granary.javac.level>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.granary</groupId>

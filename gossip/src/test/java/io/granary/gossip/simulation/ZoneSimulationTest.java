@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * lost. The other zones go on if they have most primaries. The even seeds also have {@code cluster-replica-exclusion}.
  */
 @Tag("seeded")
+@Tag("system")
 final class ZoneSimulationTest {
 
     private static final int SEEDS_OF_A_BUILD = 8;
@@ -34,7 +35,6 @@ final class ZoneSimulationTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    @Tag("system")
     void noAcknowledgedWriteIsLostWithAZone(long seed) {
         Simulation simulation = new Simulation(seed);
         start(simulation, 1 + simulation.random().nextInt(3), 500L << simulation.random().nextInt(3), false);

@@ -29,6 +29,7 @@ class VectorSearchTest {
     }
 
     @Test
+    @Tag("system")
     void aSearchFindsNearlyAllOfTheNearestElements() {
         vectors.add(server, 0, ELEMENTS);
         assertThat(vectors.recall(server, SEARCHES)).isGreaterThan(RECALL);

@@ -35,11 +35,13 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Lettuce with RESP3, as a client of a cluster with three nodes, and of one node with a password. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("system")
 class LettuceTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Commands on sorted sets that grow beyond a packed value and shrink again, in random order, compared with maps of Java. */
 @Tag("seeded")
+@Tag("system")
 class LargeSortedSetTest {
 
     private static final List<String> KEYS = List.of("a", "b", "c", "d");

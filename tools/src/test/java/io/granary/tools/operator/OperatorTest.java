@@ -22,12 +22,14 @@ import java.util.random.RandomGenerator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * After some faults, the first line of {@code status} says what clients get. Its advice makes the cluster ok within a few rounds. No
  * acknowledged write is gone then, unless a command has named the loss and asked first.
  */
+@Tag("system")
 class OperatorTest {
 
     private static final int FAULTS_MAX = 3;

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("seeded")
+@Tag("system")
 final class CostBalanceTest {
 
     private static final long FIRST_SEED = Long.getLong("granary.seed", 1);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("seeded")
+@Tag("system")
 final class SlotBalanceTest {
 
     private static final long FIRST_SEED = Long.getLong("granary.seed", 1);
@@ -81,7 +82,6 @@ final class SlotBalanceTest {
     }
 
     @Test
-    @Tag("system")
     void theSecondPlanIsEmpty() {
         for (long seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
             List<Holder> holders = Holders.random(new Random(seed));
