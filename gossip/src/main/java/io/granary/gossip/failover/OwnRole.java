@@ -203,18 +203,21 @@ public final class OwnRole {
      * A primary that has no slots but those that are being handed over follows the node that leads its shard in a later
      * epoch. It may not have seen its successor take its last slot, if the successor had given that slot away before or has
      * left it to the source. If it kept slots, the elections of the two nodes would contest each other for ever.
+     *
+     * <p>A replica does the same in place of a primary that has failed. Otherwise it would be elected for the rest of the slots, beside the
+     * successor. It loses nothing: it is then in the same state as a replica that has never heard that its primary owns these slots.
+     * Voters tell the grants before they vote, so the replica follows before it can win.
      */
     public void followLeaderOfShard() {
         Node me = state.myself;
-        if (!me.isPrimary() || !state.handOver.claimed.plus(state.handOver.kept).containsAll(me.slots())) {
+        Node former = me.primary != null && me.primary.isFailing() ? me.primary : me;
+        if (!former.isPrimary() || !state.handOver.claimed.plus(state.handOver.kept).containsAll(former.slots())) {
             return;
         }
-        for (Node node : state.nodes()) {
-            if (node != me && node.isVoter() && node.configEpoch > me.configEpoch && node.shard().equals(me.shard())) {
-                state.release(me.slots());
-                followSuccessor(node);
-                return;
-            }
+        Node successor = state.successorOf(former, former.configEpoch + 1);
+        if (successor != null) {
+            state.release(former.slots());
+            followSuccessor(successor);
         }
     }
 

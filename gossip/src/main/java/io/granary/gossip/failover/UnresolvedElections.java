@@ -196,17 +196,7 @@ public final class UnresolvedElections {
         return state.contested().stream().anyMatch(node ->
                 (node == primary && node.isPrimary() || node.isVoter() && node.shard().equals(primary.shard()))
                         // a replaced primary stays contested for as long as it is down, but the result is known earlier
-                        && !hasSuccessor(node, node.contestedEpoch));
-    }
-
-    /** Whether another node leads the shard of a node, in this epoch or a later one. */
-    private boolean hasSuccessor(Node former, long epoch) {
-        for (Node node : state.nodes()) {
-            if (node.configEpoch >= epoch && node != former && node.isVoter() && node.shard().equals(former.shard())) {
-                return true;
-            }
-        }
-        return false;
+                        && state.successorOf(node, node.contestedEpoch) == null);
     }
 
     private void ask(Node node) {
@@ -234,7 +224,7 @@ public final class UnresolvedElections {
             Node voter = vote.getKey();
             boolean barred = bars(voter, vote.getValue()) && !agrees(voter, state.myself, epoch);
             // the search is too slow for each input of a large cluster, and matters only for a majority
-            boolean replaced = voters.size() >= state.quorum() && voter.newest != null && hasSuccessor(voter, voter.configEpoch + 1);
+            boolean replaced = voters.size() >= state.quorum() && voter.newest != null && state.successorOf(voter, voter.configEpoch + 1) != null;
             count += voter.isVoter() && !barred && !replaced ? 1 : 0;
         }
         return count;

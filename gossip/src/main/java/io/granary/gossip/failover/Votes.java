@@ -279,8 +279,9 @@ public final class Votes {
         if (primary.isBackWithNoLessThan(request.offset()) && !ordered) {
             return "its master is back, and has no less data";
         }
-        // The candidate asks for slots of a hand-over that its sibling has missed. Two primaries of a shard would contest each other for ever.
-        if (!primary.isVoter() && !ordered && hasWorkingSuccessor(primary)) {
+        // Two primaries of a shard would contest each other for ever. The candidate does not follow the successor by itself if it runs
+        // Redis or release 0.2, or if its primary got the remaining slots without a hand-over.
+        if (!primary.isVoter() && !ordered && state.successorOf(primary, primary.configEpoch + 1) != null) {
             return "its master has a successor";
         }
         LastVote last = lastVotes.get(primary);
@@ -302,11 +303,6 @@ public final class Votes {
             }
         }
         return staleClaim(request);
-    }
-
-    private boolean hasWorkingSuccessor(Node former) {
-        return state.nodes().stream().anyMatch(node ->
-                node.isVoter() && !node.isFailing() && node.configEpoch > former.configEpoch && node.shard().equals(former.shard()));
     }
 
     private void noteVote(Node primary, Node candidate) {

@@ -153,6 +153,16 @@ public final class ClusterState {
         changed();
     }
 
+    /** Another node that leads the shard of a node, in this epoch or a later one; null if there is none. */
+    public @Nullable Node successorOf(Node former, long epoch) {
+        for (Node node : nodes()) {
+            if (node.configEpoch >= epoch && node != former && node.isVoter() && node.shard().equals(former.shard())) {
+                return node;
+            }
+        }
+        return null;
+    }
+
     /** A node is a primary, or a replica, from now on. */
     public void becomes(Node node, NodeFlag role) {
         node.flags.remove(NodeFlag.PRIMARY);

@@ -318,6 +318,24 @@ final class VotesTest {
         assertEquals(1, votes());
     }
 
+    /** Only the candidate has heard that its primary got slot 4. */
+    @Test
+    void aShardGetsNoSecondPrimaryAlthoughTheFirstHasFailed() {
+        prepare();
+        Peer successor = new Peer(subject, 'd');
+        successor.primary = failed.id;
+        successor.ping();
+        successor.primary = null;
+        successor.configEpoch = 8;
+        successor.currentEpoch = 8;
+        successor.slots = failed.slots;
+        successor.ping();
+        witness.send(witness.link, new BusMessage.Fail(witness.header(), successor.id));
+        replica.slots = SlotSet.of(4);
+        request(9);
+        refused("its master has a successor");
+    }
+
     @Test
     void aClaimOlderThanTheOwnersIsRefused() {
         prepare();
