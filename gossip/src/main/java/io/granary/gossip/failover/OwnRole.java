@@ -215,7 +215,8 @@ public final class OwnRole {
             return;
         }
         Node successor = state.successorOf(former, former.configEpoch + 1);
-        if (successor != null) {
+        // A replica must have heard the successor itself as a primary. Otherwise it may have missed that this node was reset.
+        if (successor != null && (former == me || successor.offsetOfPrimary)) {
             state.release(former.slots());
             followSuccessor(successor);
         }

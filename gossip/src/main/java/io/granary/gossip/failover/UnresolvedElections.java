@@ -224,7 +224,8 @@ public final class UnresolvedElections {
             Node voter = vote.getKey();
             boolean barred = bars(voter, vote.getValue()) && !agrees(voter, state.myself, epoch);
             // the search is too slow for each input of a large cluster, and matters only for a majority
-            boolean replaced = voters.size() >= state.quorum() && voter.newest != null && state.successorOf(voter, voter.configEpoch + 1) != null;
+            boolean replaced = voters.size() >= state.quorum() && voter.newest != null
+                    && state.successorOf(voter, voter.configEpoch + 1) != null;
             count += voter.isVoter() && !barred && !replaced ? 1 : 0;
         }
         return count;
