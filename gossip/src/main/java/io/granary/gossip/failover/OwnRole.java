@@ -206,7 +206,7 @@ public final class OwnRole {
      *
      * <p>A replica does the same in place of a primary that has failed. Otherwise it would be elected for the rest of the slots, beside the
      * successor. It loses nothing: it is then in the same state as a replica that has never heard that its primary owns these slots.
-     * Voters tell the grants before they vote, so the replica follows before it can win.
+     * If it has not heard the successor itself, it stays with its primary, and voters that know the successor refuse it.
      */
     public void followLeaderOfShard() {
         Node me = state.myself;
@@ -215,8 +215,8 @@ public final class OwnRole {
             return;
         }
         Node successor = state.successorOf(former, former.configEpoch + 1);
-        // A replica must have heard the successor itself as a primary. Otherwise it may have missed that this node was reset.
-        if (successor != null && (former == me || successor.offsetOfPrimary)) {
+        // A replica may have missed that the other node was reset, so only a shard ID from the later epoch counts.
+        if (successor != null && (former == me || successor.shardEpoch > former.configEpoch)) {
             state.release(former.slots());
             followSuccessor(successor);
         }

@@ -357,7 +357,10 @@ final class Reception {
                 case PingExtension.HumanName named -> humanName = named.name();
                 case PingExtension.Zone told -> zone = told.name();
                 case PingExtension.ClientPort told -> clientPorts = clientPorts.with(told.tls(), told.port());
-                case PingExtension.ShardId told -> shard = told.id();
+                case PingExtension.ShardId told -> {
+                    shard = told.id();
+                    sender.shardEpoch = heartbeat.header().isPrimary() ? heartbeat.header().configEpoch() : 0;
+                }
                 case PingExtension.ForgottenNode forgotten -> forgotten(forgotten);
                 case PingExtension.EventInterest told -> eventInterest = told.names();
                 case PingExtension.SharedVersion told -> sharedVersion = told.version();

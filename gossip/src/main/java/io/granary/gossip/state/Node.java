@@ -52,6 +52,9 @@ public final class Node {
     /** Whether the node has told that offset as a primary. */
     public boolean offsetOfPrimary;
 
+    /** The config epoch in which the node itself has last told its shard ID as a primary; 0 if it has not. */
+    public long shardEpoch;
+
     /** When this node sent the ping that the node has not answered yet; 0 if there is none. */
     public long pingSentMs;
 
