@@ -306,6 +306,12 @@ public class NodeCall extends SlotCall {
         log.require(level, caller.trusted());
     }
 
+    /** Only a replica has no choice, because it passes on the bytes of its primary. A primary also records moved and followed changes anew. */
+    @Override
+    protected void prefer(FeatureLevel level) {
+        log.require(level, caller.trusted() && !recording());
+    }
+
     @Override
     public void requireMemory(long bytes) {
         if (!caller.trusted() && condition.processMemory().refusesValue(bytes)) {

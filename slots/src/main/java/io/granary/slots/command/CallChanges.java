@@ -159,14 +159,19 @@ public abstract class CallChanges extends CallArguments {
         // Subclasses override this if they have replicas.
     }
 
-    /** As {@link #require}, but returns false instead of an error if a replica does not have the level. */
+    /** As {@link #require}, for a change that has an older form. Returns false if a replica needs that form. */
     public final boolean allows(FeatureLevel level) {
         try {
-            require(level);
+            prefer(level);
             return true;
         } catch (CommandException _) {
             return false;
         }
+    }
+
+    /** As {@link #require}, but the caller can do without the level. */
+    protected void prefer(FeatureLevel level) {
+        require(level);
     }
 
     /** Whether changes are recorded for replicas and the append-only file. The caller holds the lock of the data that changes. */

@@ -11,6 +11,7 @@ import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
+import io.granary.node.simulation.Simulated;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.slots.Slot;
 import io.granary.slots.kit.CommandLine;
@@ -113,6 +114,25 @@ class OlderReplicasTest {
                 assertThat(replica.rest()).doesNotContain("BITLOADCHUNK");
                 await().untilAsserted(() -> assertThat(target.ask("BITPOS", "key", "1").text()).isEqualTo("7"));
             }
+        }
+    }
+
+    /** The source has no such replica, so it sends the command itself. */
+    @Simulated
+    void itGetsOlderCommandsForADeletionInASlotThatIsArriving() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--rdb-key-save-delay", "50000");
+                Connection source = Connection.to(cluster.node(0).port()); Connection target = Connection.to(cluster.node(1).port());
+                TestReplica replica = TestReplica.to(cluster.node(1).port()).introduced()) {
+            assertThat(replica.ask("PSYNC", "?", "-1")).startsWith("+FULLRESYNC");
+            replica.snapshot();
+            replica.say("REPLCONF", "ACK", "0");
+            IntStream.range(0, 20).forEach(i -> source.ask("XADD", "{06S}" + i, "1-1", "field", "value"));
+            source.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", cluster.node(1).id().hex());
+            await().until(() -> target.cli("CLUSTER", "GETSLOTMIGRATIONS").contains("receiving-snapshot"));
+
+            assertThat(source.cli("XDELEX", "{06S}0", "IDS", "1", "1-1")).isEqualTo("1) (integer) 1");
+
+            assertThat(replica.until(TestReplica.request("XDEL", "{06S}0", "1-1"))).doesNotContain("XDELEX");
         }
     }
 

@@ -113,7 +113,8 @@ final class TestReplica implements AutoCloseable {
         return head.startsWith("$EOF:") ? until(head.substring(5)) : read(Integer.parseInt(head.substring(1)));
     }
 
-    private String until(String mark) {
+    /** Reads up to the end of a text, and returns what comes before it. */
+    String until(String mark) {
         try {
             byte[] end = mark.getBytes(StandardCharsets.ISO_8859_1);
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
