@@ -54,22 +54,20 @@ public final class HyperLogLogCommands {
 
     private static void pfadd(SlotCall call) {
         StoredHyperLogLog stored = new StoredHyperLogLog(call, 1);
-        if (stored.isNew()) {
-            call.changedMany(1);
-        }
+        int changes = stored.isNew() ? 1 : 0;
         Request request = call.request();
         for (int i = 2; i < call.argc(); i++) {
             long hash = ElementHash.of(request.bytes(), request.offset(i), request.length(i));
             if (stored.raise(ElementHash.register(hash), ElementHash.value(hash))) {
-                call.changedMany(1);
+                changes++;
             }
         }
-        boolean changed = call.changes() > 0;
-        if (changed) {
+        if (changes > 0) {
             stored.store();
+            call.changedMany(changes);
             call.alsoChanged(call.store(), 1, "pfadd");
         }
-        call.reply().integer(changed ? 1 : 0);
+        call.reply().integer(changes > 0 ? 1 : 0);
     }
 
     private static void pfcount(SlotCall call) {
