@@ -21,6 +21,7 @@ class PropagationDifferentialTest {
     private static final String END = "the-end";
 
     private int ends;
+    private long nowMs = System.currentTimeMillis();
 
     @Test
     void randomRequestsAreToldAsByRedisServer() {
@@ -33,9 +34,10 @@ class PropagationDifferentialTest {
     }
 
     private void compare(LongFunction<List<String>> generator) {
-        try (RedisServer server = RedisServer.start("--repl-diskless-sync", "no", "--repl-ping-replica-period", "3600");
+        try (RedisServer server = RedisServer.start("--repl-diskless-sync", "no", "--repl-ping-replica-period", "3600",
+                        "--repl-timeout", "7200");
                 ReplicaStream stream = ReplicaStream.of(server.port());
-                InProcess granary = new InProcess(false, System.currentTimeMillis())) {
+                InProcess granary = new InProcess(false, nowMs)) {
             granary.record();
             // from here on both streams are in the same database
             difference(List.of(), server, stream, granary);
@@ -53,6 +55,9 @@ class PropagationDifferentialTest {
 
     /** How the streams differ, or null. */
     private String difference(List<String> requests, RedisServer server, ReplicaStream stream, InProcess granary) {
+        long passedMs = System.currentTimeMillis() - nowMs;
+        granary.advance(passedMs);
+        nowMs += passedMs;
         String mark = Integer.toString(ends++);
         for (Conversation each : List.of(server.connection(), granary)) {
             each.ask(CommandLine.split("SELECT 0"));

@@ -19,6 +19,7 @@ final class RandomSortedSetCommands {
     private static final List<String> UNITS = List.of("m", "km", "ft", "mi");
 
     private final Random random;
+    private int longitudes;
 
     RandomSortedSetCommands(long seed) {
         random = new Random(seed);
@@ -29,7 +30,7 @@ final class RandomSortedSetCommands {
     }
 
     private String next() {
-        return switch (random.nextInt(34)) {
+        return switch (random.nextInt(37)) {
             case 0, 1, 2, 3, 4 -> "ZADD " + key() + addOptions() + pairs(1 + random.nextInt(4));
             case 5 -> "ZINCRBY " + key() + " " + score() + " " + member();
             case 6 -> "ZREM " + key() + " " + member() + " " + member();
@@ -55,9 +56,10 @@ final class RandomSortedSetCommands {
             case 26 -> oneOf("DEL ", "TYPE ", "OBJECT ENCODING ") + key();
             case 27 -> oneOf("RENAME ", "COPY ") + key() + " " + key();
             case 28, 29, 30 -> "GEOADD d " + position() + " " + member() + " " + position() + " " + member();
-            case 31 -> "GEOSEARCH d " + centre() + area() + oneOf("", " ASC", " DESC", " COUNT 3", " COUNT 2 ANY")
+            case 31 -> "GEOSEARCH d " + centre() + area() + oneOf("", " ASC", " DESC", " COUNT 2 ANY")
                     + oneOf("", " WITHDIST", " WITHHASH WITHCOORD");
-            case 32 -> "GEOSEARCHSTORE " + key() + " d " + centre() + area() + oneOf("", " COUNT 3");
+            case 32 -> "GEOSEARCHSTORE " + key() + " d " + centre() + area();
+            case 33, 34, 35 -> nearest();
             default -> oneOf("GEODIST d " + member() + " " + member() + " " + oneOf(UNITS), "GEOPOS d " + member(),
                     "GEOHASH d " + member());
         };
@@ -101,6 +103,16 @@ final class RandomSortedSetCommands {
         return oneOf("DEL lex", "ZADD lex" + IntStream.range(0, 3).mapToObj(_ -> " 7 " + member()).collect(Collectors.joining()),
                 "ZRANGEBYLEX lex" + bounds + limit(), "ZLEXCOUNT lex" + bounds, "ZREMRANGEBYLEX lex" + bounds,
                 "ZRANGE lex + - BYLEX REV" + limit());
+    }
+
+    /** With COUNT, Redis sorts members at the same distance in no defined order. So no two members of this key have the same longitude. */
+    private String nearest() {
+        String added = IntStream.range(0, 3)
+                .mapToObj(_ -> " " + (13 + longitudes++ / 100.0) + " " + (38 + random.nextInt(1000) / 1000.0) + " " + member())
+                .collect(Collectors.joining());
+        String search = " places " + centre() + area() + oneOf("", " DESC") + " COUNT 3";
+        return oneOf("GEOADD places" + added, "GEOADD places" + added, "GEOSEARCH" + search + oneOf("", " WITHDIST"),
+                "GEOSEARCHSTORE " + key() + search);
     }
 
     /** Some are near each other, some at the edges of the map. */
