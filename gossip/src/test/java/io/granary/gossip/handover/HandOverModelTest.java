@@ -9,7 +9,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Lets the checker spin search the model of the hand-over. */
+/** Lets the checker spin search the model of the hand-over. Only a change of the model can change the result, so run this test after one. */
+@Tag("soak")
 final class HandOverModelTest {
 
     private static final String MODEL = "slot-hand-over.pml";
@@ -18,20 +19,12 @@ final class HandOverModelTest {
     Path folder;
 
     @Test
-    @Tag("system")
     void noStateHasTwoWritersOrALostWrite() throws IOException, InterruptedException {
         new Spin(MODEL, folder).requireNoViolation();
     }
 
-    @Test
-    @Tag("system")
-    void aSuccessorThatGivesTheSlotBackLosesWrites() throws IOException, InterruptedException {
-        aRuleOfTheLastReleaseLosesWrites("SUCCESSOR_DOUBTS");
-    }
-
     @ParameterizedTest
-    @Tag("soak")
-    @ValueSource(strings = {"RESTART_HIDES_CLAIM", "VOTERS_TELL_LITTLE", "LOSER_DELETES", "DEMOTION_IS_SILENT"})
+    @ValueSource(strings = {"SUCCESSOR_DOUBTS", "RESTART_HIDES_CLAIM", "VOTERS_TELL_LITTLE", "LOSER_DELETES", "DEMOTION_IS_SILENT"})
     void aRuleOfTheLastReleaseLosesWrites(String rule) throws IOException, InterruptedException {
         new Spin(MODEL, folder).requireViolationWith(rule);
     }

@@ -90,6 +90,7 @@ class SitesSweepTest extends PairPlay {
 
     /** The old site fails in the middle of a switch, and does not return in time. */
     @Swept(sample = SAMPLE)
+    @Tag("soak")
     void lossDuringSwitch() throws IOException, InterruptedException {
         begin();
         procedures.switchSites(command -> moments(command).awaitCase(List.of(BLACKOUT)).ifPresent(damage::strike));
@@ -112,6 +113,7 @@ class SitesSweepTest extends PairPlay {
     }
 
     @Swept(sample = SAMPLE)
+    @Tag("soak")
     void rejoin() throws IOException, InterruptedException {
         split();
         assertThat(procedures.takeOverLost(Meanwhile.NOTHING)).isTrue();
