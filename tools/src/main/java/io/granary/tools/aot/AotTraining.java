@@ -2,6 +2,7 @@ package io.granary.tools.aot;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import io.granary.node.embedded.NodePorts;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.SilentReplica;
@@ -71,15 +72,14 @@ public final class AotTraining {
         Path stage = Files.createTempDirectory("granary-rehearsal");
         try {
             new AotTraining(dist, stage).play();
-        } catch (IOException e) {
-            System.out.println("No AOT cache, the launchers will start slower: " + e.getMessage());
-        } finally {
             remove(stage);
+        } catch (IOException e) {
+            System.out.println("No AOT cache, the launchers will start slower. The logs are in " + stage + ". The reason: " + e.getMessage());
         }
         Files.writeString(dist.resolve("lib/built"), "");
     }
 
-    /** Removes the folder. A node that has not ended may still write there. Then some files remain, which is no reason to fail. */
+    /** Removes the folder. If some files remain, that is no reason to fail. */
     private static void remove(Path stage) {
         try {
             MoreFiles.deleteRecursively(stage, RecursiveDeleteOption.ALLOW_INSECURE);
@@ -93,7 +93,8 @@ public final class AotTraining {
      * each when they end.
      */
     private void play() throws IOException {
-        int port = Ports.free();
+        // The node also listens on the port before its own, for the standalone server.
+        int port = NodePorts.next(2) + 1;
         Path data = stage.resolve("data");
         Process cli = launch(Integer.toString(port), data.toString());
         LocalCluster cluster = LocalCluster.of(data, port, 1);

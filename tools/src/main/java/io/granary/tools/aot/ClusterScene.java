@@ -1,5 +1,6 @@
 package io.granary.tools.aot;
 
+import io.granary.node.embedded.NodePorts;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
@@ -27,7 +28,6 @@ final class ClusterScene implements AutoCloseable {
     private static final int TIMEOUT_MS = 5000;
     /** A hand-over times out after five seconds, for example if a node has not yet learned how the previous one ended. */
     private static final int ATTEMPT_SECONDS = 6;
-    private static final int ATTEMPTS = 4;
     private static final int VISITS = 300;
 
     private final Address node;
@@ -85,7 +85,7 @@ final class ClusterScene implements AutoCloseable {
 
     /** Sends new clients to the standalone server through a node that does not serve it. Programs expect to be served at once. */
     private static void visitStandaloneServer(Address entrance) throws IOException {
-        int port = Ports.free();
+        int port = NodePorts.next();
         accepts(entrance, "CONFIG", "SET", "standalone-port", port);
         for (int i = 0; i < VISITS; i++) {
             ask(Address.local(port), "PING");
@@ -95,13 +95,9 @@ final class ClusterScene implements AutoCloseable {
 
     private void move(Address source, Address target, int first, int last) throws IOException {
         String id = ask(target, "CLUSTER", "MYID");
-        for (int i = 0; i < ATTEMPTS; i++) {
-            accepts(source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", id);
-            if (Deadline.inSeconds(ATTEMPT_SECONDS).await(() -> !owns(source, last) && owns(target, last))) {
-                return;
-            }
-        }
-        throw new IOException("waited in vain for slots to move from " + source + " to " + target);
+        insist("slots to move from " + source + " to " + target,
+                () -> accepts(source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", id),
+                () -> !owns(source, last) && owns(target, last));
     }
 
     private static boolean owns(Address each, int slot) throws IOException {
@@ -128,14 +124,16 @@ final class ClusterScene implements AutoCloseable {
     }
 
     private void takeOver(Address replica) throws IOException {
-        for (int i = 0; i < ATTEMPTS; i++) {
-            accepts(replica, "CLUSTER", "FAILOVER");
-            if (Deadline.inSeconds(ATTEMPT_SECONDS).await(
-                    () -> ask(replica, "INFO", "replication").contains("role:master"))) {
-                return;
-            }
+        insist(replica + " to take over", () -> accepts(replica, "CLUSTER", "FAILOVER"),
+                () -> ask(replica, "INFO", "replication").contains("role:master"));
+    }
+
+    /** Repeats a request until it has had its effect. A node refuses to move slots that are already on their way. */
+    private void insist(String what, Deadline.Step request, Deadline.Condition done) throws IOException {
+        request.take();
+        if (!deadline.await(done, ATTEMPT_SECONDS, request)) {
+            throw new IOException("waited in vain for " + what);
         }
-        throw new IOException("waited in vain for " + replica + " to take over");
     }
 
     private void await(String what, Deadline.Condition condition) throws IOException {

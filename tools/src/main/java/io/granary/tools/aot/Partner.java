@@ -1,5 +1,6 @@
 package io.granary.tools.aot;
 
+import io.granary.node.embedded.NodePorts;
 import io.granary.tools.client.Address;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,7 +11,7 @@ record Partner(Address address, Process process) {
 
     /** Starts a node of the distribution on a free port, in a new folder inside {@code stage}. Returns before the node answers. */
     static Partner start(Path dist, Path stage) throws IOException {
-        Address address = Address.local(Ports.free());
+        Address address = Address.local(NodePorts.next());
         Path folder = Files.createDirectories(stage.resolve("partner-" + address.port()));
         Process process = new ProcessBuilder(dist.resolve("bin/granary-server").toString(),
                 "--port", Integer.toString(address.port()), "--bind", address.host(), "--dir", folder.toString(),
