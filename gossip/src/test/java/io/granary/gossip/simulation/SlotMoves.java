@@ -2,6 +2,7 @@ package io.granary.gossip.simulation;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.HandOvers;
+import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
@@ -256,6 +257,11 @@ public final class SlotMoves implements Invariant {
         NodeView leader = moved ? owner : target;
         if (leader != null && leader.primary() != null) {
             leader = view.node(leader.primary());
+        }
+        if (leader != null && leader.is(NodeFlag.FAIL)) {
+            String shard = leader.shard();
+            leader = view.nodes().stream().filter(node -> node.isPrimary() && !node.is(NodeFlag.FAIL) && node.shard().equals(shard))
+                    .findFirst().orElse(leader);
         }
         for (SimulatedNode node : simulation.nodes()) {
             if (leader != null && id(node).equals(leader.id())) {
