@@ -2,7 +2,6 @@ package io.granary.gossip.handover;
 
 import io.granary.gossip.Output;
 import io.granary.gossip.failover.Reelection;
-import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver;
 import io.granary.gossip.nodesfile.NodesFile.OpenHandOver.Stage;
 import io.granary.gossip.state.ClusterState;
@@ -42,14 +41,14 @@ final class GrantRevocation {
     }
 
     /**
-     * Returns why the slots cannot be taken back, or null. Another node than the target may own them, or may have been elected
-     * in this node's place.
+     * Returns why the slots cannot be taken back, or null. A contest of this node is no reason: with an open grant, it stands for
+     * {@link Reelection} only while it takes the slots back. Its claim is not sure before the contest has ended ({@link OpenClaim}).
      */
     @Nullable String refusal(@Nullable OpenHandOver open) {
         if (open == null || open.stage() != Stage.GRANT) {
             return open == null ? "the grant is over" : "the target has claimed the slots";
         }
-        if (state.data.behind || UnresolvedElections.bars(state.myself, state.myself.configEpoch)) {
+        if (state.data.behind) {
             return "this master may have been replaced";
         }
         SlotSet claimed = open.slots().minus(state.abandoned());
