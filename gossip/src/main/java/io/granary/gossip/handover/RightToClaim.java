@@ -27,11 +27,19 @@ final class RightToClaim {
                 && owner.configEpoch < Math.max(step.epoch(), step.sourceEpoch());
     }
 
-    /** Returns which slot belongs to a node other than the source, or null. Such a slot is not this node's to claim. */
+    /** A claim of a replaced primary can reach no majority if its successor was elected without the slots. */
+    private boolean isPredecessor(Node owner) {
+        return owner.shard().equals(state.myself.shard()) && owner.configEpoch < state.myself.configEpoch;
+    }
+
+    /**
+     * Returns which slot belongs to a node other than the source or a predecessor of this node, or null. Such a slot is not this node's to
+     * claim or to refuse.
+     */
     @Nullable String ownedOtherwise(OperatorRequest.ClaimSlots step) {
         SlotSet claimed = step.slots().minus(state.abandoned());
         for (Node owner : state.ownersOf(claimed)) {
-            if (!isSources(owner, step)) {
+            if (!isSources(owner, step) && !isPredecessor(owner)) {
                 int slot = owner.slots().and(claimed).next(0);
                 return "slot " + slot + " is " + (owner == state.myself ? "mine" : owner + "'s");
             }
