@@ -205,8 +205,9 @@ public final class OwnRole {
      * left it to the source. If it kept slots, the elections of the two nodes would contest each other for ever.
      *
      * <p>A replica does the same in place of a primary that has failed. Otherwise it would be elected for the rest of the slots, beside the
-     * successor. It loses nothing: it is then in the same state as a replica that has never heard that its primary owns these slots.
-     * If it has not heard the successor itself, it stays with its primary, and voters that know the successor refuse it.
+     * successor. The shard loses nothing. The successor was elected with each arriving slot whose claim a majority has confirmed, and the
+     * source keeps the keys of the others. The successor has also inherited each open grant, and keeps its keys until the target says yes.
+     * If the replica has not heard the successor itself, it stays with its primary, and voters that know the successor refuse it.
      */
     public void followLeaderOfShard() {
         Node me = state.myself;

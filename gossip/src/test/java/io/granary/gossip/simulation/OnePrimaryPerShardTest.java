@@ -4,26 +4,32 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
+import io.granary.gossip.OperatorRequest;
 import io.granary.slots.Slot;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The target of a hand-over dies when only one of its two replicas has heard its claim. The other replica is elected without the slot. If
- * the first one were then elected for that slot, the two would contest each other for ever.
+ * A primary dies during a hand-over, and its two replicas disagree about the owner of the slot. One replica, the successor, is elected
+ * without the slot. If its sibling were then elected for that slot, the two would contest each other for ever. The slot must get
+ * one owner with all its writes.
  */
 @Tag("system")
 final class OnePrimaryPerShardTest {
 
     /** With fewer shards, a second election would need the vote of the first winner. */
-    private static final int SHARDS = 5;
+    private static final int SHARDS = 6;
 
     private static final long NODE_TIMEOUT_MS = 500;
     private static final int MOVED = 0;
+    private static final int OF_SOURCE = 1;
     private static final int OF_TARGET = Slot.COUNT / SHARDS;
 
     private final Simulation simulation = new Simulation(1);
@@ -32,37 +38,29 @@ final class OnePrimaryPerShardTest {
     private SimulatedNode successor;
     private SimulatedNode sibling;
     private HandOverKeepsWrites promise;
+    private SlotMoves moves;
     private SlotClients clients;
 
     @BeforeEach
-    void killTheTargetWhenOnlyTheSiblingKnowsItsClaim() {
-        simulation.start(3 * SHARDS, NODE_TIMEOUT_MS);
+    void startTheClusterAndItsClients() {
+        // only the source and the target get a second replica
+        simulation.start(2 * SHARDS + 2, NODE_TIMEOUT_MS);
         simulation.nodes().forEach(node -> node.replication().durable(true));
         simulation.formShards(SHARDS);
         source = simulation.node(1);
         target = simulation.node(2);
-        successor = simulation.node(2 + SHARDS);
-        sibling = simulation.node(2 + 2 * SHARDS);
         SlotWrites writes = new SlotWrites();
         promise = new HandOverKeepsWrites(simulation, true, List.of(MOVED, OF_TARGET));
         simulation.add(promise);
-        SlotMoves moves = new SlotMoves(simulation, writes);
+        moves = new SlotMoves(simulation, writes);
         clients = new SlotClients(simulation, writes, promise, moves);
         clients.start();
         simulation.run(300);
-
-        moves.begin(source, target, List.of(MOVED));
-        await(() -> target.view().isMine(MOVED));
-        cutOffFromAllButTheSibling(target);
-        await(() -> knowsOwner(sibling, MOVED, target));
-        target.kill(false);
-        sibling.pause();
-        await(() -> successor.view().isMine(OF_TARGET));
-        assertThat(successor.view().isMine(MOVED)).isFalse();
     }
 
     @Test
     void theSiblingFollowsASuccessorThatCountsAsFailed() {
+        killTheTargetWhenOnlyTheSiblingKnowsItsClaim();
         await(() -> others(successor).allMatch(node -> knowsOwner(node, OF_TARGET, successor)));
         simulation.run(50);
         successor.pause();
@@ -76,6 +74,7 @@ final class OnePrimaryPerShardTest {
 
     @Test
     void theSiblingFollowsASuccessorThatNoVoterHasHeardOf() {
+        killTheTargetWhenOnlyTheSiblingKnowsItsClaim();
         cutOffFromAllButTheSibling(successor);
         simulation.run(50);
         sibling.resume();
@@ -83,6 +82,116 @@ final class OnePrimaryPerShardTest {
         assertThat(knowsOwner(source, OF_TARGET, successor)).isFalse();
 
         assertThatTheClusterSettles();
+    }
+
+    /** The sibling keeps the keys and the grant. It replaces the successor later, and takes the slot back when the target's shard says no. */
+    @Test
+    void theSiblingFollowsASuccessorThatHasLeftAGrantedSlotToTheTarget() {
+        killBothSidesWhenOnlyTheSuccessorKnowsTheClaim();
+        successor.pause();
+        sibling.resume();
+        await(() -> sibling.view().myself().isPrimary());
+        assertThat(sibling.view().isMine(OF_SOURCE)).as("the sibling has replaced the successor, and not the source").isTrue();
+        successor.resume();
+        replicasOf(target).forEach(SimulatedNode::resume);
+
+        awaitWrites(sibling);
+    }
+
+    /** The source never answers as a bystander, so only an election ends the contest of the successor. */
+    @Test
+    void aContestedSuccessorTakesAGrantedSlotBackWhileTheSourceStaysDown() {
+        killBothSidesWhenOnlyTheSuccessorKnowsTheClaim();
+        successor.pause();
+        sibling.resume();
+        await(() -> successor.id().equals(sibling.view().myself().primary()));
+        simulation.network().cut(simulation.node(SHARDS), sibling);
+        simulation.run(4 * NODE_TIMEOUT_MS);
+        simulation.network().heal();
+        successor.resume();
+        replicasOf(target).forEach(SimulatedNode::resume);
+
+        awaitWrites(successor);
+    }
+
+    /** The vote of the source's successor comes too late to count, but it tells of the claim. */
+    @Test
+    void aSuccessorOfTheTargetSaysNoIfItHearsTheClaimAfterItsElection() {
+        killBothSidesWhenOnlyTheSuccessorKnowsTheClaim();
+        SimulatedNode ofTarget = replicasOf(target).getFirst();
+        // a new voter delays its votes
+        simulation.run(2 * NODE_TIMEOUT_MS);
+        Set<SimulatedNode> voters = new HashSet<>();
+        simulation.onLog((node, text) -> {
+            if (text.startsWith("Failover auth granted")) {
+                voters.add(node);
+            }
+        });
+        ofTarget.resume();
+        await(() -> voters.contains(successor));
+        successor.pause();
+        simulation.network().cut(ofTarget, successor);
+        await(() -> ofTarget.view().isMine(OF_TARGET));
+        successor.resume();
+        await(() -> knowsOwner(ofTarget, MOVED, target));
+        simulation.network().heal();
+
+        awaitWrites(successor);
+    }
+
+    /** The voters tell the sibling of a primary with a later epoch, but not that this node has left the shard. */
+    @Test
+    void theSiblingDoesNotTakeANodeThatHasLeftTheShardForASuccessor() {
+        SimulatedNode leaver = replicasOf(source).getFirst();
+        sibling = replicasOf(source).getLast();
+        simulation.network().partition(List.of(leaver), List.of(sibling));
+        simulation.ask(leaver, new OperatorRequest.ReplicateNoOne());
+        simulation.ask(leaver, new OperatorRequest.BumpEpoch());
+        moves.begin(target, leaver, List.of(OF_TARGET));
+        await(() -> clients.isWritable(leaver, OF_TARGET) && !moves.isBusy(target));
+        moves.begin(source, target, IntStream.range(0, OF_TARGET).boxed().toList());
+        await(() -> !source.view().handOvers().grants().isEmpty());
+        source.kill(false);
+
+        await(() -> !source.id().equals(sibling.view().myself().primary()));
+        assertThat(sibling.view().myself().primary()).as("the primary of the only running node with the shard's data").isNull();
+        assertThat(knowsOwner(sibling, OF_TARGET, leaver)).isTrue();
+        assertThat(sibling.sees(leaver).shard()).isEqualTo(sibling.view().myself().shard());
+        awaitWrites(sibling);
+    }
+
+    private void killTheTargetWhenOnlyTheSiblingKnowsItsClaim() {
+        successor = replicasOf(target).getFirst();
+        sibling = replicasOf(target).getLast();
+        moves.begin(source, target, List.of(MOVED));
+        await(() -> target.view().isMine(MOVED));
+        cutOffFromAllButTheSibling(target);
+        await(() -> knowsOwner(sibling, MOVED, target));
+        target.kill(false);
+        sibling.pause();
+        await(() -> successor.view().isMine(OF_TARGET));
+        assertThat(successor.view().isMine(MOVED)).isFalse();
+    }
+
+    private void killBothSidesWhenOnlyTheSuccessorKnowsTheClaim() {
+        successor = replicasOf(source).getFirst();
+        sibling = replicasOf(source).getLast();
+        moves.begin(source, target, List.of(MOVED));
+        await(() -> target.view().isMine(MOVED));
+        simulation.nodes().stream().filter(node -> node != successor).forEach(node -> simulation.network().cut(target, node));
+        replicasOf(target).forEach(SimulatedNode::pause);
+        sibling.pause();
+        await(() -> knowsOwner(successor, MOVED, target));
+        source.kill(false);
+        target.kill(false);
+        await(() -> knowsOwner(simulation.node(SHARDS), OF_SOURCE, successor));
+        assertThat(successor.view().isMine(MOVED)).isFalse();
+    }
+
+    /** Waits until the node acknowledges writes to the moved slot. It must have all earlier ones. */
+    private void awaitWrites(SimulatedNode owner) {
+        await(() -> clients.isWritable(owner, MOVED) && owner.holdsLease());
+        assertThat(promise.lacks(owner, MOVED)).isEmpty();
     }
 
     private void assertThatTheClusterSettles() {
@@ -107,6 +216,11 @@ final class OnePrimaryPerShardTest {
     /** All nodes but this one, the target and the sibling. */
     private Stream<SimulatedNode> others(SimulatedNode one) {
         return simulation.nodes().stream().filter(node -> node != one && node != target && node != sibling);
+    }
+
+    /** The replicas with which the primary was formed. */
+    private List<SimulatedNode> replicasOf(SimulatedNode primary) {
+        return List.of(simulation.node(primary.number() + SHARDS), simulation.node(primary.number() + 2 * SHARDS));
     }
 
     private static boolean knowsOwner(SimulatedNode node, int slot, SimulatedNode owner) {
