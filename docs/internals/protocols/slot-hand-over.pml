@@ -99,7 +99,7 @@ bit crashed;            /* T2, for SUCCESSOR_DOUBTS */
 #define ANSWERS(n)        (COUNTS(n, S) + COUNTS(n, S2) + COUNTS(n, T) + COUNTS(n, T2) + COUNTS(n, V))
 #define HAS_MAJORITY(n)   (ANSWERS(n) + (LEADS(n) && !BARS(n, n)) >= 2)
 #define GRANTS(n)         (SHARD(n) == SOURCE && view[n].stage != IDLE && view[n].stage != ENDED)
-#define MAY_TAKE_BACK(n)  (view[n].stage == GRANTED && !BARS(n, n) && (OWNS(n) || view[n].abandoned || view[n].epoch <= E))
+#define MAY_TAKE_BACK(n)  (view[n].stage == GRANTED && (OWNS(n) || view[n].abandoned || view[n].epoch <= E))
 
 #ifdef VOTERS_TELL_LITTLE
 #define TELLS_OWNER(voter, candidate) KNOWS_OWNER(voter, PARTNER(candidate))
