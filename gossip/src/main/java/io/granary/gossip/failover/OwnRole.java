@@ -208,6 +208,8 @@ public final class OwnRole {
      * successor. The shard loses nothing. The successor was elected with each arriving slot whose claim a majority has confirmed, and the
      * source keeps the keys of the others. The successor has also inherited each open grant, and keeps its keys until the target says yes.
      * If the replica has not heard the successor itself, it stays with its primary, and voters that know the successor refuse it.
+     *
+     * <p>A primary, too, must have heard the successor itself. Otherwise it might give up its data for a replica that has left the shard.
      */
     public void followLeaderOfShard() {
         Node me = state.myself;
@@ -216,8 +218,8 @@ public final class OwnRole {
             return;
         }
         Node successor = state.successorOf(former, former.configEpoch + 1);
-        // A replica may have missed that the other node was reset, so only a shard ID from the later epoch counts.
-        if (successor != null && (former == me || successor.shardEpoch > former.configEpoch)) {
+        // An UPDATE tells the epoch of a node, but not its shard ID.
+        if (successor != null && successor.shardEpoch > former.configEpoch) {
             state.release(former.slots());
             followSuccessor(successor);
         }

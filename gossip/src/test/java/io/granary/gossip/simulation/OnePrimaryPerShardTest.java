@@ -145,10 +145,7 @@ final class OnePrimaryPerShardTest {
         SimulatedNode leaver = replicasOf(source).getFirst();
         sibling = replicasOf(source).getLast();
         simulation.network().partition(List.of(leaver), List.of(sibling));
-        simulation.ask(leaver, new OperatorRequest.ReplicateNoOne());
-        simulation.ask(leaver, new OperatorRequest.BumpEpoch());
-        moves.begin(target, leaver, List.of(OF_TARGET));
-        await(() -> clients.isWritable(leaver, OF_TARGET) && !moves.isBusy(target));
+        beginNewShard(leaver, OF_TARGET);
         moves.begin(source, target, IntStream.range(0, OF_TARGET).boxed().toList());
         await(() -> !source.view().handOvers().grants().isEmpty());
         source.kill(false);
@@ -158,6 +155,31 @@ final class OnePrimaryPerShardTest {
         assertThat(knowsOwner(sibling, OF_TARGET, leaver)).isTrue();
         assertThat(sibling.sees(leaver).shard()).isEqualTo(sibling.view().myself().shard());
         awaitWrites(sibling);
+    }
+
+    /** The voters tell the source of the owners of all slots, because it has missed two new primaries. */
+    @Test
+    void aSourceOfAllItsSlotsDoesNotTakeANodeThatHasLeftTheShardForASuccessor() {
+        SimulatedNode leaver = replicasOf(source).getFirst();
+        SimulatedNode other = replicasOf(target).getFirst();
+        simulation.network().partition(List.of(leaver, other), List.of(source));
+        beginNewShard(other, OF_TARGET + 1);
+        beginNewShard(leaver, OF_TARGET);
+        await(() -> knowsOwner(source, OF_TARGET, leaver));
+        assertThat(source.sees(leaver).shard()).isEqualTo(source.view().myself().shard());
+
+        moves.begin(source, target, IntStream.range(0, OF_TARGET).boxed().toList());
+        await(() -> !source.view().myself().isPrimary());
+        assertThat(source.view().myself().primary()).as("the new primary of the source").isEqualTo(target.id());
+        awaitWrites(target);
+    }
+
+    /** The replica becomes a primary, and gets one slot of the target. */
+    private void beginNewShard(SimulatedNode replica, int slot) {
+        simulation.ask(replica, new OperatorRequest.ReplicateNoOne());
+        simulation.ask(replica, new OperatorRequest.BumpEpoch());
+        moves.begin(target, replica, List.of(slot));
+        await(() -> clients.isWritable(replica, slot) && !moves.isBusy(target));
     }
 
     private void killTheTargetWhenOnlyTheSiblingKnowsItsClaim() {
