@@ -110,14 +110,14 @@ public final class Promises {
 
     /**
      * Returns false if this node knows another owner of a slot that the message claims, in the same config epoch or a greater
-     * one.
+     * one. A predecessor of the sender does not count.
      */
     boolean ownsWhatItClaims(Node primary, BusHeader ping) {
         if (primary.slots().equals(ping.slots())) {
             return true;
         }
         for (Node owner : state.ownersOf(ping.slots().minus(state.abandoned()))) {
-            if (owner != primary && owner.configEpoch >= ping.configEpoch()) {
+            if (owner != primary && !owner.isPredecessorOf(primary) && owner.configEpoch >= ping.configEpoch()) {
                 return false;
             }
         }

@@ -262,6 +262,10 @@ public final class Votes {
             return "slot " + reserved.next(0) + " is being handed over between other shards";
         }
         if (candidate.isPrimary()) {
+            // A successor need not own a slot that the candidate claims: it may have given away all that it has inherited.
+            if (state.successorOf(candidate, candidate.configEpoch + 1) != null) {
+                return "it has a successor";
+            }
             boolean asksAnew = request.stamp() != null && request.isPrimary() && candidate.isVoter();
             return asksAnew && promises.ownsWhatItClaims(candidate, request) ? null : "it is a master node";
         }

@@ -41,8 +41,8 @@ final class GrantRevocation {
     }
 
     /**
-     * Returns why the slots cannot be taken back, or null. A contest of this node is no reason: with an open grant, it stands for
-     * {@link Reelection} only while it takes the slots back. Its claim is not sure before the contest has ended ({@link OpenClaim}).
+     * Returns why the slots cannot be taken back, or null. A contest of this node is no reason, because the open grant would keep it
+     * from the {@link Reelection} that ends the contest. Its claim is not sure before the contest has ended ({@link OpenClaim}).
      */
     @Nullable String refusal(@Nullable OpenHandOver open) {
         if (open == null || open.stage() != Stage.GRANT) {
@@ -56,7 +56,7 @@ final class GrantRevocation {
         for (Node owner : state.ownersOf(claimed)) {
             // A grant that was only announced says nothing about the epochs of later moves to other shards.
             boolean involved = target == null || owner.shard().equals(target.shard()) || owner.shard().equals(state.myself.shard());
-            if (owner != state.myself && (!involved || owner.configEpoch > open.epoch())) {
+            if (owner != state.myself && !owner.isPredecessorOf(state.myself) && (!involved || owner.configEpoch > open.epoch())) {
                 return "slot " + owner.slots().and(claimed).next(0) + " is " + owner + "'s";
             }
         }

@@ -247,15 +247,15 @@ public final class Grants {
     /**
      * Whether every slot has an owner that was elected after this grant, or got the slot from such a node. Then that owner has
      * the data, and neither this node nor the target can decide about the slots any more. A successor of the target does not
-     * count. Its claim may not be confirmed yet, and it will answer for itself. A slot also does not count if its owner has
-     * stopped claiming it.
+     * count. Its claim may not be confirmed yet, and it will answer for itself. Neither does a predecessor of this node, which
+     * will give up its data. A slot also does not count if its owner has stopped claiming it.
      */
     private boolean hasPassed(OpenHandOver grant) {
         Node target = state.node(grant.other());
         for (int slot = grant.slots().next(0); slot >= 0; slot = grant.slots().next(slot + 1)) {
             Node owner = state.owner(slot);
             if (owner == null || state.isAbandoned(slot) || owner == state.myself || owner.configEpoch < grant.epoch() + 2
-                    || target != null && owner.shard().equals(target.shard())) {
+                    || owner.isPredecessorOf(state.myself) || target != null && owner.shard().equals(target.shard())) {
                 return false;
             }
         }

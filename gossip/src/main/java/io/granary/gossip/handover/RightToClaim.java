@@ -27,19 +27,19 @@ final class RightToClaim {
                 && owner.configEpoch < Math.max(step.epoch(), step.sourceEpoch());
     }
 
-    /** A claim of a replaced primary can reach no majority if its successor was elected without the slots. */
-    private boolean isPredecessor(Node owner) {
-        return owner.shard().equals(state.myself.shard()) && owner.configEpoch < state.myself.configEpoch;
+    /** Whether the owner is the target that this node has replaced without the slots. Its claim can reach no majority in that epoch. */
+    private boolean isReplacedTarget(Node owner, OperatorRequest.ClaimSlots step) {
+        return owner.isPredecessorOf(state.myself) && owner.configEpoch <= step.epoch();
     }
 
     /**
-     * Returns which slot belongs to a node other than the source or a predecessor of this node, or null. Such a slot is not this node's to
+     * Returns which slot belongs to a node other than the source or the replaced target, or null. Such a slot is not this node's to
      * claim or to refuse.
      */
     @Nullable String ownedOtherwise(OperatorRequest.ClaimSlots step) {
         SlotSet claimed = step.slots().minus(state.abandoned());
         for (Node owner : state.ownersOf(claimed)) {
-            if (!isSources(owner, step) && !isPredecessor(owner)) {
+            if (!isSources(owner, step) && !isReplacedTarget(owner, step)) {
                 int slot = owner.slots().and(claimed).next(0);
                 return "slot " + slot + " is " + (owner == state.myself ? "mine" : owner + "'s");
             }

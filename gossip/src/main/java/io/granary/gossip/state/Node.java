@@ -180,6 +180,11 @@ public final class Node {
         return flags.contains(NodeFlag.REPLICA);
     }
 
+    /** Whether this node has led the other one's shard in an earlier epoch. Its claims then do not count against that shard. */
+    public boolean isPredecessorOf(Node other) {
+        return configEpoch < other.configEpoch && shard().equals(other.shard());
+    }
+
     /** Whether the other node's history has replaced that of this one. Then their offsets do not tell which has more. */
     public boolean hasEarlierHistoryThan(Node other) {
         return historyEpoch != ReplicationStatus.NO_EPOCH && historyEpoch < other.historyEpoch;

@@ -17,12 +17,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A primary dies during a hand-over, and its two replicas disagree about the owner of the slot. One replica, the successor, is elected
- * without the slot. If its sibling were then elected for that slot, the two would contest each other for ever. The slot must get
- * one owner with all its writes.
+ * A source or a target is replaced during a hand-over, and the nodes of its shard disagree about the owner of the slot or about their
+ * leader. The shard must end with one primary, and the slot with one owner that has all its writes.
  */
 @Tag("system")
-final class OnePrimaryPerShardTest {
+final class SuccessorsInHandOverTest {
 
     /** With fewer shards, a second election would need the vote of the first winner. */
     private static final int SHARDS = 6;
@@ -31,6 +30,7 @@ final class OnePrimaryPerShardTest {
     private static final int MOVED = 0;
     private static final int OF_SOURCE = 1;
     private static final int OF_TARGET = Slot.COUNT / SHARDS;
+    private static final int OF_THIRD = 2 * Slot.COUNT / SHARDS;
 
     private final Simulation simulation = new Simulation(1);
     private SimulatedNode source;
@@ -174,12 +174,105 @@ final class OnePrimaryPerShardTest {
         awaitWrites(target);
     }
 
+    /** The contested source claims the slot after a no. Its successor must win against this claim. */
+    @Test
+    void aSuccessorTakesAGrantedSlotBackFromASourceThatHasClaimedItAndDied() {
+        successor = replicasOf(source).getFirst();
+        replicasOf(source).getLast().kill(false);
+        killTheTargetWhenOnlyOneNodeKnowsItsClaim(successor);
+        source.pause();
+        pauseUnheardAfterItsElection(successor);
+        source.resume();
+        simulation.run(3 * NODE_TIMEOUT_MS);
+        long epoch = source.view().myself().configEpoch();
+        replicasOf(target).forEach(SimulatedNode::resume);
+        await(() -> simulation.node(SHARDS).sees(source).configEpoch() > epoch);
+        simulation.run(100);
+        source.kill(false);
+        simulation.network().heal();
+        successor.resume();
+
+        awaitWrites(successor);
+    }
+
+    /** The first successor has won the slot, but no voter has heard of it. That does not end the grant for the second one. */
+    @Test
+    void aSecondSuccessorOfTheSourceKeepsTheKeysWhenItHearsTheClaimOfTheFirst() {
+        successor = replicasOf(source).getFirst();
+        sibling = replicasOf(source).getLast();
+        killTheTargetWhenOnlyOneNodeKnowsItsClaim(sibling);
+        sibling.pause();
+        source.kill(false);
+        pauseUnheardAfterItsElection(successor);
+        assertThat(successor.view().isMine(MOVED)).isTrue();
+        sibling.resume();
+        await(() -> knowsOwner(simulation.node(SHARDS), OF_SOURCE, sibling));
+        simulation.network().heal();
+        successor.resume();
+        simulation.run(4 * NODE_TIMEOUT_MS);
+        replicasOf(target).forEach(SimulatedNode::resume);
+
+        awaitWrites(sibling);
+    }
+
+    /** The successor has given away all slots that it has inherited. So the target loses none to it, and hears of it only from voters. */
+    @Test
+    void aReplacedTargetIsNotElectedAnewBesideItsSuccessor() {
+        successor = replicasOf(target).getFirst();
+        sibling = replicasOf(target).getLast();
+        moves.begin(source, target, List.of(MOVED));
+        await(() -> target.view().isMine(MOVED));
+        isolate(target);
+        simulation.network().partition(List.of(source), List.of(successor, sibling));
+        sibling.pause();
+        await(() -> successor.view().isMine(OF_TARGET));
+        simulation.run(3 * NODE_TIMEOUT_MS);
+        SimulatedNode third = simulation.node(3);
+        move(third, successor, List.of(OF_THIRD));
+        move(successor, third, IntStream.range(OF_TARGET, OF_THIRD).boxed().toList());
+        simulation.network().heal();
+        simulation.network().partition(List.of(target), List.of(successor, sibling));
+        simulation.network().partition(List.of(source), List.of(target, successor, sibling));
+        simulation.run(12 * NODE_TIMEOUT_MS);
+        assertThat(clients.isWritable(target, MOVED)).as("the replaced target accepts writes").isFalse();
+
+        simulation.network().heal();
+        sibling.resume();
+        awaitWrites(source);
+        await(() -> successor.id().equals(target.view().myself().primary()));
+    }
+
     /** The replica becomes a primary, and gets one slot of the target. */
     private void beginNewShard(SimulatedNode replica, int slot) {
         simulation.ask(replica, new OperatorRequest.ReplicateNoOne());
         simulation.ask(replica, new OperatorRequest.BumpEpoch());
-        moves.begin(target, replica, List.of(slot));
-        await(() -> clients.isWritable(replica, slot) && !moves.isBusy(target));
+        move(target, replica, List.of(slot));
+    }
+
+    private void move(SimulatedNode from, SimulatedNode to, List<Integer> slots) {
+        moves.begin(from, to, slots);
+        await(() -> clients.isWritable(to, slots.getFirst()) && !moves.isBusy(from));
+    }
+
+    private void pauseUnheardAfterItsElection(SimulatedNode ofSource) {
+        await(() -> ofSource.view().isMine(OF_SOURCE));
+        isolate(ofSource);
+        simulation.run(50);
+        ofSource.pause();
+    }
+
+    private void isolate(SimulatedNode one) {
+        simulation.network().partition(List.of(one), simulation.nodes().stream().filter(node -> node != one).toList());
+    }
+
+    /** The replicas of the target stay paused. */
+    private void killTheTargetWhenOnlyOneNodeKnowsItsClaim(SimulatedNode hearer) {
+        moves.begin(source, target, List.of(MOVED));
+        await(() -> target.view().isMine(MOVED));
+        simulation.nodes().stream().filter(node -> node != hearer).forEach(node -> simulation.network().cut(target, node));
+        replicasOf(target).forEach(SimulatedNode::pause);
+        await(() -> knowsOwner(hearer, MOVED, target));
+        target.kill(false);
     }
 
     private void killTheTargetWhenOnlyTheSiblingKnowsItsClaim() {
@@ -198,14 +291,9 @@ final class OnePrimaryPerShardTest {
     private void killBothSidesWhenOnlyTheSuccessorKnowsTheClaim() {
         successor = replicasOf(source).getFirst();
         sibling = replicasOf(source).getLast();
-        moves.begin(source, target, List.of(MOVED));
-        await(() -> target.view().isMine(MOVED));
-        simulation.nodes().stream().filter(node -> node != successor).forEach(node -> simulation.network().cut(target, node));
-        replicasOf(target).forEach(SimulatedNode::pause);
+        killTheTargetWhenOnlyOneNodeKnowsItsClaim(successor);
         sibling.pause();
-        await(() -> knowsOwner(successor, MOVED, target));
         source.kill(false);
-        target.kill(false);
         await(() -> knowsOwner(simulation.node(SHARDS), OF_SOURCE, successor));
         assertThat(successor.view().isMine(MOVED)).isFalse();
     }
