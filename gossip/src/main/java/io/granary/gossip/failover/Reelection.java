@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The primary's own vote does not count then, since it may have lost its place: it needs a majority from the other
  * primaries. If there are too few, it waits for its replicas to answer (see {@link UnresolvedElections}).
  *
- * <p>In the same way a primary gets slots that no node owns, if it has their data (see {@code HandOver}).
+ * <p>In the same way a primary gets slots that no node owns, if it has their data (see {@code HandOver}). It also gets a greater
+ * epoch for an open claim, if a node of the other side may have won these slots unheard.
  */
 public final class Reelection {
 
@@ -97,8 +98,8 @@ public final class Reelection {
     /** To be called after every input. */
     void step() {
         Node me = state.myself;
-        boolean barred = UnresolvedElections.bars(me, me.configEpoch);
-        if (!me.isVoter() || !barred && (wanted == null || wonWanted) || state.failover.successor != null || state.data.behind
+        boolean needed = UnresolvedElections.bars(me, me.configEpoch) || wanted != null && !wonWanted || needsLaterClaim();
+        if (!me.isVoter() || !needed || state.failover.successor != null || state.data.behind
                 || state.handOver.epochBound && state.handOver.rival == null && wanted == null) {
             epoch = 0;
             askMs = -1;
@@ -110,6 +111,12 @@ public final class Reelection {
         } else if (state.nowMs >= askMs) {
             ask();
         }
+    }
+
+    /** Whether only a greater epoch protects the open claim of this primary against a silent node of the other side. */
+    private boolean needsLaterClaim() {
+        Node rival = state.handOver.rival;
+        return rival != null && unresolved.mayHideWinner(rival, state.myself.configEpoch) && !unresolved.isOpenOver(rival);
     }
 
     /**
@@ -135,8 +142,9 @@ public final class Reelection {
         // This primary votes for itself. That vote is on disk before another node is asked.
         state.lastVoteEpoch = epoch;
         state.changedDurably();
-        state.notice((wanted == null ? "A replica of mine was voted for" : "Slots " + wanted.slots + " have no owner")
-                + ": asking for votes myself in epoch " + epoch + ".");
+        String reason = wanted != null ? "Slots " + wanted.slots + " have no owner"
+                : needsLaterClaim() ? "A silent node may have won the slots that I claim" : "A replica of mine was voted for";
+        state.notice(reason + ": asking for votes myself in epoch " + epoch + ".");
         List<Node> asked = state.nodes().stream().filter(node -> node.isVoter() && node.newest != null).toList();
         if (wanted == null) {
             messages.requestVotes(asked, FailoverOrder.NONE, state.myself.slots(), () -> epoch == inEpoch);

@@ -199,6 +199,15 @@ public final class UnresolvedElections {
                         && state.successorOf(node, node.contestedEpoch) == null);
     }
 
+    /**
+     * Whether a node of this primary's shard may have won an election after the given epoch, unheard, and has been replaced since. When
+     * that node returns, its claims beat all claims in earlier epochs.
+     */
+    public boolean mayHideWinner(Node primary, long epoch) {
+        return state.contested().stream()
+                .anyMatch(node -> node.contestedEpoch > epoch && node.shard().equals(primary.shard()));
+    }
+
     private void ask(Node node) {
         if (node != state.myself && node.link != null && node.link.up && state.nowMs - node.askedMs > ASK_MS) {
             messages.inquire(node.link);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * and then all nodes. Two conditions make the claim safe: a majority has it on disk ({@link QuorumConfirmation}), and no
  * election is open that another node could have won with these slots. Then no other node can get them without this node's
  * consent. That is stored, too, before the first write. Until then the epoch of the claim must not change: with a greater
- * one it would beat the claim of a replica of the other side that was elected rightfully.
+ * one it would beat the claim of a replica of the other side that was elected rightfully. Only a {@code Reelection} may change it.
  */
 final class OpenClaim {
 
@@ -203,6 +203,7 @@ final class OpenClaim {
                 && !UnresolvedElections.bars(me, me.configEpoch)
                 && !state.data.behind
                 && !unresolved.isOpenOver(rival)
+                && !unresolved.mayHideWinner(rival, me.configEpoch)
                 && question.step(voters());
     }
 

@@ -121,12 +121,7 @@ final class SuccessorsInHandOverTest {
         SimulatedNode ofTarget = replicasOf(target).getFirst();
         // a new voter delays its votes
         simulation.run(2 * NODE_TIMEOUT_MS);
-        Set<SimulatedNode> voters = new HashSet<>();
-        simulation.onLog((node, text) -> {
-            if (text.startsWith("Failover auth granted")) {
-                voters.add(node);
-            }
-        });
+        Set<SimulatedNode> voters = watchVoters();
         ofTarget.resume();
         await(() -> voters.contains(successor));
         successor.pause();
@@ -242,6 +237,108 @@ final class SuccessorsInHandOverTest {
         await(() -> successor.id().equals(target.view().myself().primary()));
     }
 
+    /** The first successor of the target has won the slot, but no voter has heard of it. The second one says no. */
+    @Test
+    void aSourceKeepsTheSlotWhenAnUnheardSuccessorOfTheTargetReturns() {
+        // otherwise the source takes the slot back in the epoch of the third primary, and gets a greater one by the collision
+        simulation.ask(target, new OperatorRequest.BumpEpoch());
+        simulation.run(100);
+        successor = replicasOf(target).getFirst();
+        sibling = replicasOf(target).getLast();
+        moves.begin(source, target, List.of(MOVED));
+        await(() -> target.view().isMine(MOVED));
+        simulation.nodes().stream().filter(node -> node != successor).forEach(node -> simulation.network().cut(target, node));
+        simulation.network().partition(List.of(successor), promise.shardOf(source));
+        simulation.network().partition(List.of(successor), List.of(sibling));
+        sibling.pause();
+        await(() -> knowsOwner(successor, MOVED, target));
+        target.kill(false);
+        killUnheardAfterItHasWonTheSlot(successor);
+        sibling.resume();
+
+        assertThatTheOwnerOutlastsTheReturnOf(successor, source);
+    }
+
+    /** The first successor of the source has won the slot, but no voter has heard of it. The second one leaves the slot to the target. */
+    @Test
+    void aTargetKeepsTheSlotWhenAnUnheardSuccessorOfTheSourceReturns() {
+        successor = replicasOf(source).getFirst();
+        sibling = replicasOf(source).getLast();
+        moves.begin(source, target, List.of(MOVED));
+        await(() -> target.view().isMine(MOVED));
+        target.pause();
+        replicasOf(target).forEach(SimulatedNode::pause);
+        sibling.pause();
+        source.kill(false);
+        killUnheardAfterItHasWonTheSlot(successor);
+        target.resume();
+        await(() -> knowsOwner(simulation.node(SHARDS), MOVED, target));
+        sibling.resume();
+        await(() -> sibling.view().isMine(OF_SOURCE));
+        replicasOf(target).forEach(SimulatedNode::resume);
+
+        assertThatTheOwnerOutlastsTheReturnOf(successor, target);
+    }
+
+    /** The target waits for a silent replica before it tells its claim. Meanwhile it is elected anew, and dies unheard. */
+    @Test
+    void aSourceKeepsTheSlotWhenATargetReturnsThatHasNeverToldItsClaim() {
+        sibling = replicasOf(target).getLast();
+        SimulatedNode candidate = replicasOf(target).getFirst();
+        simulation.ask(target, new OperatorRequest.BumpEpoch());
+        simulation.nodes().forEach(node -> node.reconfigure(node.settings().withNodeTimeoutMs(10 * NODE_TIMEOUT_MS)));
+        simulation.run(100);
+        moves.begin(source, target, List.of(MOVED));
+        await(() -> target.view().isMine(MOVED));
+        simulation.network().partition(List.of(target), replicasOf(target));
+        sibling.pause();
+        Set<SimulatedNode> voters = watchVoters();
+        candidate.ask(new OperatorRequest.Failover(OperatorRequest.FailoverKind.FORCE), _ -> { });
+        await(() -> !voters.isEmpty());
+        candidate.kill(false);
+        long epoch = target.view().myself().configEpoch();
+        await(() -> target.view().myself().configEpoch() > epoch);
+        simulation.run(50);
+        target.kill(false);
+        simulation.network().heal();
+        sibling.resume();
+        candidate.start();
+
+        assertThatTheOwnerOutlastsTheReturnOf(target, source);
+    }
+
+    /** The nodes that give a vote from now on. */
+    private Set<SimulatedNode> watchVoters() {
+        Set<SimulatedNode> voters = new HashSet<>();
+        simulation.onLog((node, text) -> {
+            if (text.startsWith("Failover auth granted")) {
+                voters.add(node);
+            }
+        });
+        return voters;
+    }
+
+    private void killUnheardAfterItHasWonTheSlot(SimulatedNode winner) {
+        await(() -> winner.view().isMine(MOVED));
+        isolate(winner);
+        simulation.run(50);
+        winner.kill(false);
+        simulation.network().heal();
+    }
+
+    private void assertThatTheOwnerOutlastsTheReturnOf(SimulatedNode winner, SimulatedNode owner) {
+        awaitWrites(owner);
+        simulation.run(NODE_TIMEOUT_MS);
+        simulation.network().partition(List.of(winner), simulation.nodes().stream().filter(node -> node != owner).toList());
+        winner.start();
+        simulation.run(NODE_TIMEOUT_MS);
+        simulation.network().heal();
+        await(() -> sibling.id().equals(winner.view().myself().primary()));
+        simulation.run(NODE_TIMEOUT_MS);
+        assertThat(promise.lacks(owner, MOVED)).as("the lost writes").isEmpty();
+        awaitWrites(owner);
+    }
+
     /** The replica becomes a primary, and gets one slot of the target. */
     private void beginNewShard(SimulatedNode replica, int slot) {
         simulation.ask(replica, new OperatorRequest.ReplicateNoOne());
@@ -306,7 +403,7 @@ final class SuccessorsInHandOverTest {
 
     private void assertThatTheClusterSettles() {
         simulation.network().heal();
-        target.start();
+        simulation.nodes().stream().filter(node -> !node.isAlive()).forEach(SimulatedNode::start);
         simulation.run(10_000);
         long epoch = source.view().currentEpoch();
         simulation.run(3000);
