@@ -143,7 +143,7 @@ public final class Election {
             complaint = "";
             return;
         }
-        if (candidacy != null && (candidacy.primary != primary || candidacy.order != manualFailover.order())) {
+        if (candidacy != null && (candidacy.primary != primary || candidacy.order != manualFailover.order() || hasSuccessor(primary))) {
             end();
         }
         if (candidacy != null && candidacy.isAsking() && candidacy.primaryHasMore()) {
@@ -152,7 +152,7 @@ public final class Election {
         }
         // A primary that has voted for this replica can vote again when this replica has not stood for a moment. By force, its vote does not matter.
         boolean mayBegin = state.nowMs >= notBeforeMs || manualFailover.order() == FailoverOrder.FORCED;
-        if (candidacy == null && mayBegin && (isOrdered() || isComplete(primary) && isFresh(primary))) {
+        if (candidacy == null && mayBegin && (isOrdered() || !hasSuccessor(primary) && isComplete(primary) && isFresh(primary))) {
             begin(primary);
         }
         if (candidacy != null) {
@@ -206,6 +206,18 @@ public final class Election {
                     + "Please check the 'cluster-replica-validity-factor' configuration option.");
         }
         return fresh;
+    }
+
+    /**
+     * Whether another node of the shard has won the primary's slots, except those of open hand-overs. Voters that have missed that node
+     * would elect a second primary for the rest. So this replica waits until it hears that node ({@link OwnRole#followLeaderOfShard}).
+     */
+    private boolean hasSuccessor(Node primary) {
+        Node successor = primary.succeededEpoch > primary.configEpoch && !isOrdered() ? role.successorBesideHandOvers(primary) : null;
+        if (successor != null) {
+            complain(primary, "Node " + successor + " has replaced my master, and I have not heard from it yet.");
+        }
+        return successor != null;
     }
 
     private boolean isComplete(Node primary) {

@@ -202,27 +202,32 @@ public final class OwnRole {
     /**
      * A primary that has no slots but those that are being handed over follows the node that leads its shard in a later
      * epoch. It may not have seen its successor take its last slot, if the successor had given that slot away before or has
-     * left it to the source. If it kept slots, the elections of the two nodes would contest each other for ever.
+     * left it to the source. If it kept slots, the shard would have two primaries, and one of them would stay contested.
      *
      * <p>A replica does the same in place of a primary that has failed. Otherwise it would be elected for the rest of the slots, beside the
      * successor. The shard loses nothing. The successor was elected with each arriving slot whose claim a majority has confirmed, and the
      * source keeps the keys of the others. The successor has also inherited each open grant, and keeps its keys until the target says yes.
-     * If the replica has not heard the successor itself, it stays with its primary, and voters that know the successor refuse it.
+     * If the replica has not heard the successor itself, it stays with its primary, but does not stand for election ({@link Election}).
      *
-     * <p>A primary, too, must have heard the successor itself. Otherwise it might give up its data for a replica that has left the shard.
+     * <p>A primary, too, must have heard the successor itself, or have lost slots to it. Otherwise it might give up its data for a replica
+     * that has left the shard.
      */
     public void followLeaderOfShard() {
         Node me = state.myself;
         Node former = me.primary != null && me.primary.isFailing() ? me.primary : me;
-        if (!former.isPrimary() || !state.handOver.claimed.plus(state.handOver.kept).containsAll(former.slots())) {
-            return;
-        }
-        Node successor = state.successorOf(former, former.configEpoch + 1);
+        Node successor = successorBesideHandOvers(former);
         // An UPDATE tells the epoch of a node, but not its shard ID.
-        if (successor != null && successor.shardEpoch > former.configEpoch) {
+        boolean lostSlots = former == me && me.succeededEpoch > me.configEpoch;
+        if (successor != null && (successor.shardEpoch > former.configEpoch || lostSlots)) {
             state.release(former.slots());
             followSuccessor(successor);
         }
+    }
+
+    /** The node that seems to have replaced a primary of this shard which has only slots of open hand-overs left; otherwise null. */
+    @Nullable Node successorBesideHandOvers(Node former) {
+        boolean keepsNoOthers = former.isPrimary() && state.handOver.claimed.plus(state.handOver.kept).containsAll(former.slots());
+        return keepsNoOthers ? state.successorOf(former, former.configEpoch + 1) : null;
     }
 
     /** Reports a promotion of this node. To be called before the view is updated. */

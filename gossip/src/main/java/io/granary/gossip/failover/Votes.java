@@ -283,7 +283,7 @@ public final class Votes {
         if (primary.isBackWithNoLessThan(request.offset()) && !ordered) {
             return "its master is back, and has no less data";
         }
-        // Two primaries of a shard would contest each other for ever. The candidate does not follow the successor by itself if it runs
+        // The winner would keep the successor contested for ever. The candidate does not follow the successor by itself if it runs
         // Redis or release 0.2, if it has not heard the successor, or if its primary got the remaining slots without a hand-over.
         if (!primary.isVoter() && !ordered && state.successorOf(primary, primary.configEpoch + 1) != null) {
             return "its master has a successor";

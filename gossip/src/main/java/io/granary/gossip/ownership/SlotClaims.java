@@ -39,9 +39,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>ONE PRIMARY FOR EACH SHARD. A primary follows its own replica that has taken its place, even if that replica claims only some of the
  * slots. The shard's history continues there, so the former primary has no better data for the other slots. If it kept them, the
- * elections of the two nodes would contest each other for ever. An equal shard ID is no proof of such a failover: a replica may have been
- * reset, and got slots by a move. The source of such a move has seen the reset, but its other replicas may have missed it. So they
- * follow only when their primary does, or would do if it had not failed ({@link OwnRole#followLeaderOfShard}).
+ * shard would have two primaries, and one of them would stay contested. An equal shard ID is no proof of such a failover: a replica may
+ * have been reset, and got slots by a move. The source of such a move has seen the reset, but its other replicas may have missed it. So
+ * they follow only when their primary does, or would do if it had not failed ({@link OwnRole#followLeaderOfShard}).
  *
  * <p>WHEN A SLOT IS LOST, its keys are deleted here: the new owner has its own copy, or an operator has forced the change.
  * If the keys were kept, deleted data would reappear when the slot returns.

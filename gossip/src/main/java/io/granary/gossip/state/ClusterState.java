@@ -128,6 +128,7 @@ public final class ClusterState {
      * from the new one.
      */
     public void succeeds(Node successor, Node predecessor) {
+        predecessor.succeededEpoch = successor.configEpoch;
         if (successor != myself) {
             open.replace(predecessor, successor);
         }

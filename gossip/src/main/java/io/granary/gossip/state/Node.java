@@ -55,6 +55,9 @@ public final class Node {
     /** The config epoch in which the node itself has last told its shard ID as a primary; 0 if it has not. */
     public long shardEpoch;
 
+    /** The config epoch of the last node with the same shard ID that has taken slots from the node; 0 if this process has seen none. */
+    public long succeededEpoch;
+
     /** When this node sent the ping that the node has not answered yet; 0 if there is none. */
     public long pingSentMs;
 

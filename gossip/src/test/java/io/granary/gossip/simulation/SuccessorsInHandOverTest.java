@@ -307,6 +307,62 @@ final class SuccessorsInHandOverTest {
         assertThatTheOwnerOutlastsTheReturnOf(target, source);
     }
 
+    /** The target has missed the first election. A voter tells it of the second winner, which has not won the moved slot. */
+    @Test
+    void aTargetFollowsTheSuccessorOfItsSuccessor() {
+        successor = replicasOf(target).getFirst();
+        sibling = replicasOf(target).getLast();
+        moves.begin(source, target, List.of(MOVED));
+        await(() -> target.view().isMine(MOVED));
+        simulation.nodes().forEach(node -> simulation.network().cut(target, node));
+        simulation.network().partition(List.of(target), List.of(successor));
+        target.pause();
+        sibling.pause();
+        await(() -> successor.view().isMine(OF_TARGET));
+        simulation.nodes().stream().filter(node -> node != sibling).forEach(node -> simulation.network().cut(successor, node));
+        simulation.run(50);
+        successor.kill(false);
+        sibling.resume();
+        await(() -> sibling.view().isMine(OF_TARGET));
+        simulation.network().heal();
+        SimulatedNode voter = simulation.node(SHARDS);
+        simulation.nodes().stream().filter(node -> node != voter).forEach(node -> simulation.network().cut(sibling, node));
+        await(() -> knowsOwner(voter, OF_TARGET, sibling));
+        sibling.pause();
+        target.resume();
+        simulation.run(6 * NODE_TIMEOUT_MS);
+        sibling.resume();
+
+        assertThatTheClusterSettles();
+    }
+
+    /** One voter tells the sibling of the successor. The other voters would elect the sibling for the moved slot. */
+    @Test
+    void theSiblingDoesNotStandWhenAVoterHasToldItOfTheSuccessor() {
+        successor = replicasOf(target).getFirst();
+        sibling = replicasOf(target).getLast();
+        moves.begin(source, target, List.of(MOVED));
+        await(() -> target.view().isMine(MOVED));
+        simulation.nodes().stream().filter(node -> node != sibling).forEach(node -> simulation.network().cut(target, node));
+        simulation.network().partition(List.of(sibling), promise.shardOf(source));
+        simulation.network().partition(List.of(sibling), List.of(successor));
+        await(() -> knowsOwner(sibling, MOVED, target));
+        target.kill(false);
+        sibling.pause();
+        await(() -> successor.view().isMine(OF_TARGET));
+        SimulatedNode voter = simulation.node(SHARDS);
+        simulation.nodes().stream().filter(node -> node != voter).forEach(node -> simulation.network().cut(successor, node));
+        await(() -> knowsOwner(voter, OF_TARGET, successor));
+        successor.pause();
+        simulation.network().heal();
+        simulation.network().partition(List.of(sibling), List.of(successor));
+        sibling.resume();
+        simulation.run(6 * NODE_TIMEOUT_MS);
+        successor.resume();
+
+        assertThatTheClusterSettles();
+    }
+
     /** The nodes that give a vote from now on. */
     private Set<SimulatedNode> watchVoters() {
         Set<SimulatedNode> voters = new HashSet<>();
