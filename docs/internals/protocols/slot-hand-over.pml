@@ -11,7 +11,7 @@
  * - The lease: a primary acknowledges no write after its replica has won. Nothing else limits the lease here.
  * - The quorum with appendfsync always: an acknowledged write is on the disks of the primary and its replica.
  * - An election that ends after the grant has an epoch of at least E + 2.
- * It leaves out second failovers of a shard, failovers of V, and further moves of the slot.
+ * It leaves out second failovers of a shard, elections of a claimer for a later epoch, failovers of V, and further moves of the slot.
  *
  * Each of these macros brings back a rule of release 0.2, and the checker must then find a violation:
  *   SUCCESSOR_DOUBTS     a successor of T that has crashed leaves the slot to the source
