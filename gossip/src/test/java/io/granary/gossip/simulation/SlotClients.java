@@ -88,7 +88,8 @@ final class SlotClients {
         simulation.timeline().in(1 + random.nextLong(REPLY_MS_MAX), () -> node.act(() -> {
             boolean same = node.incarnation() == write.incarnation && node.replication().has(write.index, write.id);
             if (same && node.view().isMine(slot) && node.replication().isPrimary() && node.holdsLease()) {
-                promise.acknowledges(node, slot, write.id, onAll);
+                // A new primary may have learned of a further replica since the write.
+                promise.acknowledges(node, slot, write.id, onAll && allHave(node, write));
             }
         }));
     }
