@@ -3,16 +3,10 @@ package io.granary.gossip.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.NodeFlag;
-import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
-import io.granary.slots.Slot;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -21,42 +15,7 @@ import org.junit.jupiter.api.Test;
  * leader. The shard must end with one primary, and the slot with one owner that has all its writes.
  */
 @Tag("system")
-final class SuccessorsInHandOverTest {
-
-    /** With fewer shards, a second election would need the vote of the first winner. */
-    private static final int SHARDS = 6;
-
-    private static final long NODE_TIMEOUT_MS = 500;
-    private static final int MOVED = 0;
-    private static final int OF_SOURCE = 1;
-    private static final int OF_TARGET = Slot.COUNT / SHARDS;
-    private static final int OF_THIRD = 2 * Slot.COUNT / SHARDS;
-
-    private final Simulation simulation = new Simulation(1);
-    private SimulatedNode source;
-    private SimulatedNode target;
-    private SimulatedNode successor;
-    private SimulatedNode sibling;
-    private HandOverKeepsWrites promise;
-    private SlotMoves moves;
-    private SlotClients clients;
-
-    @BeforeEach
-    void startTheClusterAndItsClients() {
-        // only the source and the target get a second replica
-        simulation.start(2 * SHARDS + 2, NODE_TIMEOUT_MS);
-        simulation.nodes().forEach(node -> node.replication().durable(true));
-        simulation.formShards(SHARDS);
-        source = simulation.node(1);
-        target = simulation.node(2);
-        SlotWrites writes = new SlotWrites();
-        promise = new HandOverKeepsWrites(simulation, true, List.of(MOVED, OF_TARGET));
-        simulation.add(promise);
-        moves = new SlotMoves(simulation, writes);
-        clients = new SlotClients(simulation, writes, promise, moves);
-        clients.start();
-        simulation.run(300);
-    }
+final class SuccessorsInHandOverTest extends OnHandOverCluster {
 
     @Test
     void theSiblingFollowsASuccessorThatCountsAsFailed() {
@@ -361,136 +320,5 @@ final class SuccessorsInHandOverTest {
         successor.resume();
 
         assertThatTheClusterSettles();
-    }
-
-    /** The nodes that give a vote from now on. */
-    private Set<SimulatedNode> watchVoters() {
-        Set<SimulatedNode> voters = new HashSet<>();
-        simulation.onLog((node, text) -> {
-            if (text.startsWith("Failover auth granted")) {
-                voters.add(node);
-            }
-        });
-        return voters;
-    }
-
-    private void killUnheardAfterItHasWonTheSlot(SimulatedNode winner) {
-        await(() -> winner.view().isMine(MOVED));
-        isolate(winner);
-        simulation.run(50);
-        winner.kill(false);
-        simulation.network().heal();
-    }
-
-    private void assertThatTheOwnerOutlastsTheReturnOf(SimulatedNode winner, SimulatedNode owner) {
-        awaitWrites(owner);
-        simulation.run(NODE_TIMEOUT_MS);
-        simulation.network().partition(List.of(winner), simulation.nodes().stream().filter(node -> node != owner).toList());
-        winner.start();
-        simulation.run(NODE_TIMEOUT_MS);
-        simulation.network().heal();
-        await(() -> sibling.id().equals(winner.view().myself().primary()));
-        simulation.run(NODE_TIMEOUT_MS);
-        assertThat(promise.lacks(owner, MOVED)).as("the lost writes").isEmpty();
-        awaitWrites(owner);
-    }
-
-    /** The replica becomes a primary, and gets one slot of the target. */
-    private void beginNewShard(SimulatedNode replica, int slot) {
-        simulation.ask(replica, new OperatorRequest.ReplicateNoOne());
-        simulation.ask(replica, new OperatorRequest.BumpEpoch());
-        move(target, replica, List.of(slot));
-    }
-
-    private void move(SimulatedNode from, SimulatedNode to, List<Integer> slots) {
-        moves.begin(from, to, slots);
-        await(() -> clients.isWritable(to, slots.getFirst()) && !moves.isBusy(from));
-    }
-
-    private void pauseUnheardAfterItsElection(SimulatedNode ofSource) {
-        await(() -> ofSource.view().isMine(OF_SOURCE));
-        isolate(ofSource);
-        simulation.run(50);
-        ofSource.pause();
-    }
-
-    private void isolate(SimulatedNode one) {
-        simulation.network().partition(List.of(one), simulation.nodes().stream().filter(node -> node != one).toList());
-    }
-
-    /** The replicas of the target stay paused. */
-    private void killTheTargetWhenOnlyOneNodeKnowsItsClaim(SimulatedNode hearer) {
-        moves.begin(source, target, List.of(MOVED));
-        await(() -> target.view().isMine(MOVED));
-        simulation.nodes().stream().filter(node -> node != hearer).forEach(node -> simulation.network().cut(target, node));
-        replicasOf(target).forEach(SimulatedNode::pause);
-        await(() -> knowsOwner(hearer, MOVED, target));
-        target.kill(false);
-    }
-
-    private void killTheTargetWhenOnlyTheSiblingKnowsItsClaim() {
-        successor = replicasOf(target).getFirst();
-        sibling = replicasOf(target).getLast();
-        moves.begin(source, target, List.of(MOVED));
-        await(() -> target.view().isMine(MOVED));
-        cutOffFromAllButTheSibling(target);
-        await(() -> knowsOwner(sibling, MOVED, target));
-        target.kill(false);
-        sibling.pause();
-        await(() -> successor.view().isMine(OF_TARGET));
-        assertThat(successor.view().isMine(MOVED)).isFalse();
-    }
-
-    private void killBothSidesWhenOnlyTheSuccessorKnowsTheClaim() {
-        successor = replicasOf(source).getFirst();
-        sibling = replicasOf(source).getLast();
-        killTheTargetWhenOnlyOneNodeKnowsItsClaim(successor);
-        sibling.pause();
-        source.kill(false);
-        await(() -> knowsOwner(simulation.node(SHARDS), OF_SOURCE, successor));
-        assertThat(successor.view().isMine(MOVED)).isFalse();
-    }
-
-    /** Waits until the node acknowledges writes to the moved slot. It must have all earlier ones. */
-    private void awaitWrites(SimulatedNode owner) {
-        await(() -> clients.isWritable(owner, MOVED) && owner.holdsLease());
-        assertThat(promise.lacks(owner, MOVED)).isEmpty();
-    }
-
-    private void assertThatTheClusterSettles() {
-        simulation.network().heal();
-        simulation.nodes().stream().filter(node -> !node.isAlive()).forEach(SimulatedNode::start);
-        simulation.run(10_000);
-        long epoch = source.view().currentEpoch();
-        simulation.run(3000);
-        assertThat(source.view().currentEpoch()).as("the current epoch, long after the faults").isEqualTo(epoch);
-        assertThat(simulation.disagreement()).isNull();
-        assertThat(source.view().nodes()).filteredOn(NodeView::isPrimary).hasSize(SHARDS);
-        for (int slot : promise.slots()) {
-            assertThat(simulation.nodes()).filteredOn(node -> clients.isWritable(node, slot) && node.holdsLease())
-                    .singleElement().satisfies(owner -> assertThat(promise.lacks(owner, slot)).isEmpty());
-        }
-    }
-
-    private void cutOffFromAllButTheSibling(SimulatedNode sender) {
-        others(sender).forEach(node -> simulation.network().cut(sender, node));
-    }
-
-    /** All nodes but this one, the target and the sibling. */
-    private Stream<SimulatedNode> others(SimulatedNode one) {
-        return simulation.nodes().stream().filter(node -> node != one && node != target && node != sibling);
-    }
-
-    /** The replicas with which the primary was formed. */
-    private List<SimulatedNode> replicasOf(SimulatedNode primary) {
-        return List.of(simulation.node(primary.number() + SHARDS), simulation.node(primary.number() + 2 * SHARDS));
-    }
-
-    private static boolean knowsOwner(SimulatedNode node, int slot, SimulatedNode owner) {
-        return node.sees(owner).equals(node.view().owner(slot));
-    }
-
-    private void await(BooleanSupplier condition) {
-        assertThat(simulation.runUntil(condition, 10_000)).as("reached within ten seconds").isTrue();
     }
 }
