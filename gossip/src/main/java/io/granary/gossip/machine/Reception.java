@@ -250,7 +250,7 @@ final class Reception {
         if (heartbeat.type() != MessageType.PONG && sure && handOver.agrees(sender, header)) {
             messages.confirmation(link, heartbeat);
         } else if (heartbeat.type() != MessageType.PONG) {
-            messages.answer(link, heartbeat, safety.promises().give(sender, header));
+            messages.answer(link, sender, heartbeat, safety.promises().give(sender, header));
         }
     }
 

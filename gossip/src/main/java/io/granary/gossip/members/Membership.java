@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The two nodes of a CLUSTER MEET complete their handshakes one after the other. If the second one fails because a machine stalls,
  * only one node knows the other, and the cluster would ignore that node for ever. So a node repeats its MEET until the other node has
- * answered it as a member. After that it never does so again: a node that was removed with CLUSTER FORGET stays away.
+ * stored it, and answered it as a member. After that it never does so again: a node that was removed with CLUSTER FORGET stays away.
  *
  * <p>A cluster with {@code cluster-promise} admits no node of Redis, Valkey or release 0.2. Such a node would acknowledge writes without a
  * quorum as soon as it had slots.
@@ -170,6 +170,7 @@ public final class Membership {
         }
         blacklist.met(header.sender());
         state.rename(node, header.sender());
+        node.storedFrom = state.out.nextGeneration();
         node.flags.remove(NodeFlag.HANDSHAKE);
         node.flags.add(header.isPrimary() ? NodeFlag.PRIMARY : NodeFlag.REPLICA);
         state.learned(false);
@@ -265,6 +266,7 @@ public final class Membership {
         node.port = clientPort(entry.port(), entry.secondPort());
         node.tlsPort = tlsPort(entry.port(), entry.secondPort());
         node.busPort = entry.busPort();
+        node.storedFrom = state.out.nextGeneration();
         state.add(node);
         state.learned(false);
         pinging.grown();

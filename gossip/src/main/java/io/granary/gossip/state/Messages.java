@@ -111,10 +111,12 @@ public final class Messages {
      * The answer to a ping. It contains gossip only if the ping did. A new node that knows no other node yet sends no
      * gossip, and must receive some: it may wait long for a ping of its own, or be unable to receive pings.
      */
-    public void answer(Link link, BusMessage.Heartbeat ping, int promiseMs) {
+    public void answer(Link link, Node asker, BusMessage.Heartbeat ping, int promiseMs) {
         BusHeader.Stamp asked = ping.header().stamp();
         BusHeader header = headers.next();
-        if (asked != null) {
+        // A new node repeats its MEET until an answer names its ping. It must not stop while a crash would make this node forget it.
+        boolean provisional = asker.isPrimary() && !asker.isVoter() && !state.out.isStored(asker.storedFrom);
+        if (asked != null && !provisional) {
             header = header.with(headers.stamp(asked.sequence(), promiseMs));
         }
         boolean gossips = asked == null

@@ -121,6 +121,9 @@ public final class Node {
 
     public long metMs;
 
+    /** The first save of the nodes file that has the node. */
+    public long storedFrom;
+
     /** Whether it has told that it reads ping extensions. */
     public boolean readsExtensions;
 

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.OperatorRequest;
 import io.granary.slots.tier.Seeds;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -43,6 +45,26 @@ final class JoinSimulationTest {
         }
         chaos.mend();
         simulation.awaitAgreement(90_000 + 10 * nodeTimeoutMs);
+    }
+
+    @Test
+    void aNodeJoinsAlthoughAllMembersCrashBeforeTheyHaveStoredIt() {
+        Simulation simulation = new Simulation(1);
+        simulation.start(FOUNDERS, 500);
+        simulation.formInEpochs();
+        simulation.awaitAgreement(60_000);
+        simulation.run(1000);
+        List<SimulatedNode> founders = List.copyOf(simulation.nodes());
+        founders.forEach(node -> node.disk().full(true));
+        simulation.start(1, 500);
+        ask(simulation, simulation.nodes().getLast());
+        simulation.run(3000);
+        assertThat(founders).allMatch(node -> node.view().nodes().size() == FOUNDERS + 1);
+
+        founders.forEach(node -> node.kill(false));
+        founders.forEach(node -> node.disk().full(false));
+        founders.forEach(SimulatedNode::start);
+        simulation.awaitAgreement(10_000);
     }
 
     /** Each message of a node with the same epoch shows the collision again. It must not begin a question to all voters each time. */
