@@ -101,15 +101,23 @@ abstract class OnHandOverCluster {
         ofSource.pause();
     }
 
+    void moveUntilTheTargetClaims() {
+        moves.begin(source, target, List.of(MOVED));
+        await(() -> target.view().isMine(MOVED));
+    }
+
+    void beHeardOnlyBy(SimulatedNode sender, SimulatedNode hearer) {
+        simulation.nodes().stream().filter(node -> node != hearer).forEach(node -> simulation.network().cut(sender, node));
+    }
+
     void isolate(SimulatedNode one) {
         simulation.network().partition(List.of(one), simulation.nodes().stream().filter(node -> node != one).toList());
     }
 
     /** The replicas of the target stay paused. */
     void killTheTargetWhenOnlyOneNodeKnowsItsClaim(SimulatedNode hearer) {
-        moves.begin(source, target, List.of(MOVED));
-        await(() -> target.view().isMine(MOVED));
-        simulation.nodes().stream().filter(node -> node != hearer).forEach(node -> simulation.network().cut(target, node));
+        moveUntilTheTargetClaims();
+        beHeardOnlyBy(target, hearer);
         replicasOf(target).forEach(SimulatedNode::pause);
         await(() -> knowsOwner(hearer, MOVED, target));
         target.kill(false);
@@ -118,8 +126,7 @@ abstract class OnHandOverCluster {
     void killTheTargetWhenOnlyTheSiblingKnowsItsClaim() {
         successor = replicasOf(target).getFirst();
         sibling = replicasOf(target).getLast();
-        moves.begin(source, target, List.of(MOVED));
-        await(() -> target.view().isMine(MOVED));
+        moveUntilTheTargetClaims();
         cutOffFromAllButTheSibling(target);
         await(() -> knowsOwner(sibling, MOVED, target));
         target.kill(false);

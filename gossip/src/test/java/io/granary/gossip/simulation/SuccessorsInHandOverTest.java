@@ -174,8 +174,7 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
     void aReplacedTargetIsNotElectedAnewBesideItsSuccessor() {
         successor = replicasOf(target).getFirst();
         sibling = replicasOf(target).getLast();
-        moves.begin(source, target, List.of(MOVED));
-        await(() -> target.view().isMine(MOVED));
+        moveUntilTheTargetClaims();
         isolate(target);
         simulation.network().partition(List.of(source), List.of(successor, sibling));
         sibling.pause();
@@ -204,9 +203,8 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
         simulation.run(100);
         successor = replicasOf(target).getFirst();
         sibling = replicasOf(target).getLast();
-        moves.begin(source, target, List.of(MOVED));
-        await(() -> target.view().isMine(MOVED));
-        simulation.nodes().stream().filter(node -> node != successor).forEach(node -> simulation.network().cut(target, node));
+        moveUntilTheTargetClaims();
+        beHeardOnlyBy(target, successor);
         simulation.network().partition(List.of(successor), promise.shardOf(source));
         simulation.network().partition(List.of(successor), List.of(sibling));
         sibling.pause();
@@ -223,8 +221,7 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
     void aTargetKeepsTheSlotWhenAnUnheardSuccessorOfTheSourceReturns() {
         successor = replicasOf(source).getFirst();
         sibling = replicasOf(source).getLast();
-        moves.begin(source, target, List.of(MOVED));
-        await(() -> target.view().isMine(MOVED));
+        moveUntilTheTargetClaims();
         target.pause();
         replicasOf(target).forEach(SimulatedNode::pause);
         sibling.pause();
@@ -247,8 +244,7 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
         simulation.ask(target, new OperatorRequest.BumpEpoch());
         simulation.nodes().forEach(node -> node.reconfigure(node.settings().withNodeTimeoutMs(10 * NODE_TIMEOUT_MS)));
         simulation.run(100);
-        moves.begin(source, target, List.of(MOVED));
-        await(() -> target.view().isMine(MOVED));
+        moveUntilTheTargetClaims();
         simulation.network().partition(List.of(target), replicasOf(target));
         sibling.pause();
         Set<SimulatedNode> voters = watchVoters();
@@ -271,21 +267,20 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
     void aTargetFollowsTheSuccessorOfItsSuccessor() {
         successor = replicasOf(target).getFirst();
         sibling = replicasOf(target).getLast();
-        moves.begin(source, target, List.of(MOVED));
-        await(() -> target.view().isMine(MOVED));
+        moveUntilTheTargetClaims();
         simulation.nodes().forEach(node -> simulation.network().cut(target, node));
         simulation.network().partition(List.of(target), List.of(successor));
         target.pause();
         sibling.pause();
         await(() -> successor.view().isMine(OF_TARGET));
-        simulation.nodes().stream().filter(node -> node != sibling).forEach(node -> simulation.network().cut(successor, node));
+        beHeardOnlyBy(successor, sibling);
         simulation.run(50);
         successor.kill(false);
         sibling.resume();
         await(() -> sibling.view().isMine(OF_TARGET));
         simulation.network().heal();
         SimulatedNode voter = simulation.node(SHARDS);
-        simulation.nodes().stream().filter(node -> node != voter).forEach(node -> simulation.network().cut(sibling, node));
+        beHeardOnlyBy(sibling, voter);
         await(() -> knowsOwner(voter, OF_TARGET, sibling));
         sibling.pause();
         target.resume();
@@ -300,9 +295,8 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
     void theSiblingDoesNotStandWhenAVoterHasToldItOfTheSuccessor() {
         successor = replicasOf(target).getFirst();
         sibling = replicasOf(target).getLast();
-        moves.begin(source, target, List.of(MOVED));
-        await(() -> target.view().isMine(MOVED));
-        simulation.nodes().stream().filter(node -> node != sibling).forEach(node -> simulation.network().cut(target, node));
+        moveUntilTheTargetClaims();
+        beHeardOnlyBy(target, sibling);
         simulation.network().partition(List.of(sibling), promise.shardOf(source));
         simulation.network().partition(List.of(sibling), List.of(successor));
         await(() -> knowsOwner(sibling, MOVED, target));
@@ -310,7 +304,7 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
         sibling.pause();
         await(() -> successor.view().isMine(OF_TARGET));
         SimulatedNode voter = simulation.node(SHARDS);
-        simulation.nodes().stream().filter(node -> node != voter).forEach(node -> simulation.network().cut(successor, node));
+        beHeardOnlyBy(successor, voter);
         await(() -> knowsOwner(voter, OF_TARGET, successor));
         successor.pause();
         simulation.network().heal();
