@@ -200,8 +200,8 @@ public final class UnresolvedElections {
     }
 
     /**
-     * Whether a node of this primary's shard may have won an election after the given epoch, unheard, and has been replaced since. When
-     * that node returns, its claims beat all claims in earlier epochs.
+     * Whether a node of this primary's shard may have won an election after the given epoch, unheard. When that node returns, its claims
+     * beat all claims in earlier epochs, even if it has been replaced since.
      */
     public boolean mayHideWinner(Node primary, long epoch) {
         return state.contested().stream()
