@@ -81,7 +81,7 @@ final class Applications implements AutoCloseable {
             numbers.addAll(Objects.requireNonNull(after.list(writer.database(), writer.laterList())));
             assertThat(numbers).isEqualTo(IntStream.rangeClosed(1, writer.written()).mapToObj(Integer::toString).toList());
         }
-        assertThat(Contents.between(before, after)).allSatisfy(each -> assertThat(each.key()).startsWith(NumberedWriter.LATER));
+        assertThat(Contents.between(before, after)).filteredOn(each -> !each.key().startsWith(NumberedWriter.LATER)).isEmpty();
     }
 
     @Override

@@ -28,6 +28,7 @@ final class Contents implements AutoCloseable {
     private static final Access ACCESS = Access.within(60_000);
     private static final int PAGE = 1000;
     private static final int FAULTS_MAX = 20;
+    private static final long NO_EXPIRY = -1;
     /** So much later than at Redis 6 a key may expire, because its change was under way. */
     private static final long LATE_MS_MAX = 120_000;
     /** So far the clock of a simulated server may be ahead. */
@@ -123,7 +124,7 @@ final class Contents implements AutoCloseable {
     }
 
     /**
-     * @param expiryMs as PEXPIRETIME returns it
+     * @param expiryMs as PEXPIRETIME returns it. It is read last, so it is -2 for a key that expired after its type was read
      * @param isExact false for Redis 6, which tells its clients and its replicas only how long a key still lives
      */
     private record Facts(String type, String digest, long expiryMs, boolean isExact) {
@@ -133,7 +134,7 @@ final class Contents implements AutoCloseable {
         }
 
         boolean livesAt(long ms) {
-            return !type.equals("none") && (expiryMs < 0 || expiryMs > ms);
+            return expiryMs == NO_EXPIRY || expiryMs > ms;
         }
     }
 
