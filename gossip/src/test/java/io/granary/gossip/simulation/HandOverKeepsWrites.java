@@ -1,6 +1,8 @@
 package io.granary.gossip.simulation;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeId;
+import io.granary.gossip.NodeView;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -54,8 +56,8 @@ final class HandOverKeepsWrites implements Invariant {
     /** A primary and the nodes that it knows as its replicas. */
     List<SimulatedNode> shardOf(SimulatedNode primary) {
         ClusterView view = primary.view();
-        return simulation.nodes().stream()
-                .filter(node -> node == primary || view.myself().id().equals(view.node(node.id()).primary())).toList();
+        List<NodeId> replicas = view.replicasOf(view.myself().id()).stream().map(NodeView::id).toList();
+        return simulation.nodes().stream().filter(node -> node == primary || replicas.contains(node.id())).toList();
     }
 
     long acknowledged() {

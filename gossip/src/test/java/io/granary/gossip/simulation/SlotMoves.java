@@ -215,15 +215,17 @@ public final class SlotMoves implements Invariant {
         });
     }
 
-    /** Asks the node that should own the slots whether it has claimed them, until the answer is known. */
+    /** Asks the target's shard whether it has claimed the slots, until the answer is known. A forgotten target counts as a no. */
     private void commit(SimulatedNode source) {
         int life = source.incarnation();
         simulation.timeline().in(1 + random.nextLong(ASK_AGAIN_MS), () -> source.act(() -> {
             if (source.incarnation() == life && !source.view().handOvers().grants().isEmpty()) {
                 HandOvers.Grant grant = source.view().handOvers().grants().getFirst();
-                SimulatedNode asked = leaderOf(source, grant);
-                if (asked != null && asked != source) {
-                    commit(source, grant, asked);
+                NodeView target = source.view().node(grant.target());
+                if (target == null) {
+                    ask(source, new OperatorRequest.RevokeGrant(grant.job()), _ -> { });
+                } else {
+                    commit(source, grant, leaderOf(source.view(), target));
                 }
                 commit(source);
             }
@@ -248,27 +250,12 @@ public final class SlotMoves implements Invariant {
         })));
     }
 
-    private SimulatedNode leaderOf(SimulatedNode source, HandOvers.Grant grant) {
-        ClusterView view = source.view();
-        NodeView owner = view.owner(grant.slots().next(0));
-        NodeView target = view.node(grant.target());
-        // an owner with an epoch before that of the grant does not know of the grant
-        boolean moved = owner != null && owner != view.myself() && owner.configEpoch() >= grant.epoch();
-        NodeView leader = moved ? owner : target;
-        if (leader != null && leader.primary() != null) {
-            leader = view.node(leader.primary());
-        }
-        if (leader != null && leader.is(NodeFlag.FAIL)) {
-            String shard = leader.shard();
-            leader = view.nodes().stream().filter(node -> node.isPrimary() && !node.is(NodeFlag.FAIL) && node.shard().equals(shard))
-                    .findFirst().orElse(leader);
-        }
-        for (SimulatedNode node : simulation.nodes()) {
-            if (leader != null && id(node).equals(leader.id())) {
-                return node;
-            }
-        }
-        return null;
+    /** The working primary of the target's shard, or else the target itself. A real source asks the same node. */
+    private SimulatedNode leaderOf(ClusterView view, NodeView target) {
+        NodeView leader = target.isPrimary() && !target.is(NodeFlag.FAIL) ? target : view.nodes().stream()
+                .filter(node -> node.isPrimary() && !node.is(NodeFlag.FAIL))
+                .filter(node -> node.id().equals(target.primary()) || node.shard().equals(target.shard())).findFirst().orElse(target);
+        return simulation.nodes().stream().filter(node -> id(node).equals(leader.id())).findFirst().orElseThrow();
     }
 
     private static NodeId id(SimulatedNode node) {

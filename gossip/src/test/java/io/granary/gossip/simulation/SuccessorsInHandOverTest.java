@@ -9,6 +9,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A source or a target is replaced during a hand-over, and the nodes of its shard disagree about the owner of the slot or about their
@@ -291,8 +293,9 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
     }
 
     /** One voter tells the sibling of the successor. The other voters would elect the sibling for the moved slot. */
-    @Test
-    void theSiblingDoesNotStandWhenAVoterHasToldItOfTheSuccessor() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theSiblingDoesNotStandWhenAVoterHasToldItOfTheSuccessor(boolean restarts) {
         successor = replicasOf(target).getFirst();
         sibling = replicasOf(target).getLast();
         moveUntilTheTargetClaims();
@@ -310,6 +313,13 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
         simulation.network().heal();
         simulation.network().partition(List.of(sibling), List.of(successor));
         sibling.resume();
+        if (restarts) {
+            await(() -> knowsOwner(sibling, OF_TARGET, successor));
+            simulation.run(50);
+            sibling.kill(false);
+            sibling.start();
+            assertThat(knowsOwner(sibling, OF_TARGET, successor)).isTrue();
+        }
         simulation.run(6 * NODE_TIMEOUT_MS);
         successor.resume();
 
