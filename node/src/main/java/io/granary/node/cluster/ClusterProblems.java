@@ -88,9 +88,12 @@ public final class ClusterProblems implements ProblemSource {
             report.addForOwnSlots(Problem.of(ProblemCode.UNCONFIRMED_SLOTS, whenDown(false),
                     "serves no client before a majority of the primaries has confirmed its slots"));
         } else if (view.ok() && lease.leads() && (hindrances.contested() || lease.isMissed())) {
+            // the contest ends when the other nodes of the shard say that they have not won
+            Stream<NodeView> awaited = view.nodes().stream().filter(node -> isSilent(node)
+                    && (!view.ownedBy(node).isEmpty() || hindrances.contested() && node.shard().equals(view.myself().shard())));
             (lease.abandoned() ? report : report.ifLasting()).addForOwnSlots(Problem.of(ProblemCode.NO_LEASE, withoutWrites(),
                     "confirms no write, because " + (hindrances.contested() ? "a replica was voted for, and may have replaced it"
-                            : "a majority of the primaries does not renew its write lease")).with(silent));
+                            : "a majority of the primaries does not renew its write lease")).with(addresses(awaited)));
         }
     }
 
@@ -136,6 +139,14 @@ public final class ClusterProblems implements ProblemSource {
             report.ifLasting().add(Problem.of(ProblemCode.HAND_OVER_OPEN, withoutWrites(),
                     "delays writes to " + counted(open.frozen()) + " until their move"
                             + (others.isEmpty() ? "" : " with " + String.join(" and ", others)) + " is decided").in(open.frozen()).with(others));
+        }
+        for (HandOvers.Grant grant : open.grants()) {
+            SlotSet claimed = grant.slots().minus(open.frozen());
+            if (!claimed.isEmpty()) {
+                report.ifLasting().add(Problem.of(ProblemCode.HAND_OVER_OPEN, Effect.AT_RISK,
+                                "keeps the keys of " + counted(claimed) + " that another node has claimed, until their move is decided")
+                        .in(claimed).with(addresses(known(view, Stream.of(grant.target())))));
+            }
         }
     }
 

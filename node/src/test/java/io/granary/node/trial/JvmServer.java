@@ -2,6 +2,7 @@ package io.granary.node.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.ClusterView;
 import io.granary.node.Node;
 import io.granary.node.Surroundings;
 import io.granary.node.config.Configuration;
@@ -87,6 +88,10 @@ public class JvmServer extends JvmMachine implements AutoCloseable {
 
     private Running running() {
         return Objects.requireNonNull(running, "no node runs");
+    }
+
+    public final ClusterView view() {
+        return running().node.cluster().view();
     }
 
     /** Whether the running node would end its process because of an internal fault. */

@@ -53,8 +53,8 @@ final class Advice {
         }
         List<NodeReport> involved = survey.involved(problem);
         return switch (problem.known()) {
-            case NO_MAJORITY, SHARD_FAILED, UNCONFIRMED_SLOTS, NO_LEASE, NO_ELECTION ->
-                    starting(survey.owners()).or(this::againstVotes).or(this::awaited).orElse(problem.advice());
+            case NO_MAJORITY, SHARD_FAILED, UNCONFIRMED_SLOTS, NO_ELECTION -> forMajority().orElse(problem.advice());
+            case NO_LEASE -> forMajority().or(() -> starting(involved)).orElse(problem.advice());
             case AWAITS_REPLICA, HAND_OVER_OPEN, ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART -> causedBy(node, involved).orElse(problem.advice());
             case REPLICA_LINK -> causedBy(node, survey.find(node.self().primaryId()).stream().toList()).orElse(problem.advice());
             case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).orElse(problem.advice());
@@ -103,6 +103,11 @@ final class Advice {
     private Optional<String> starting(List<NodeReport> needed) {
         List<NodeReport> down = needed.stream().filter(node -> !node.runs()).toList();
         return down.isEmpty() ? Optional.empty() : Optional.of(Phrases.capitalized(start(down)));
+    }
+
+    /** The next step towards a majority of working primaries. */
+    private Optional<String> forMajority() {
+        return starting(survey.owners()).or(this::againstVotes).or(this::awaited);
     }
 
     /** Why the running nodes cannot elect or confirm a primary, with the next step. */

@@ -37,13 +37,14 @@ public final class Repair {
     public List<String> run(List<RepairStep> steps, Deadline deadline) throws IOException {
         boolean served = false;
         for (RepairStep step : steps) {
-            if (!served && !(step instanceof RepairStep.Cover || step instanceof RepairStep.Promote)) {
+            if (!served && !(step instanceof RepairStep.Cover || step instanceof RepairStep.Promote || step instanceof RepairStep.Forget)) {
                 awaitServing(deadline);
                 served = true;
             }
             progress.accept(step.text());
             switch (step) {
                 case RepairStep.Promote promote -> attempt(() -> promote(promote, deadline));
+                case RepairStep.Forget forget -> attempt(() -> forget(forget, deadline));
                 case RepairStep.Cover cover -> attempt(() -> cover(cover));
                 case RepairStep.Settle settle -> attempt(() -> settle(settle, deadline));
                 case RepairStep.Finish finish -> finish(finish, deadline);
@@ -108,6 +109,17 @@ public final class Repair {
     private void promote(RepairStep.Promote promote, Deadline deadline) throws IOException {
         if (new Failover(survey, links.access()).run(promote.replica(), promote.manner(), deadline).isEmpty()) {
             throw new IOException(promote.replica().address() + " has not taken over in time");
+        }
+    }
+
+    private void forget(RepairStep.Forget forget, Deadline deadline) throws IOException {
+        for (NodeReport lost : forget.lost()) {
+            if (!new Leaving(survey, lost, links).forget(deadline)) {
+                throw new IOException("some nodes still know " + lost.address());
+            }
+        }
+        if (!deadline.await(() -> survey.again(links.access()).undecided().isEmpty())) {
+            throw new IOException("the move of " + Checkup.slots(forget.slots()) + " has not ended in time");
         }
     }
 

@@ -13,8 +13,9 @@ import java.util.Map;
 /**
  * The steps after which every slot has one owner with all its keys, and no slot is MIGRATING or IMPORTING ("open").
  *
- * <p>A primary that is down is replaced by its best running replica, if it has one. Each other slot that is in question (without an
- * owner, with several, or open somewhere) is looked at by itself:
+ * <p>A primary that is down is replaced by its best running replica, if it has one. Otherwise the cluster forgets it if a hand-over of slots
+ * is open. The hand-over may wait for its answer or its vote, and keeps both sides from taking other slots. The nodes decide about the slots
+ * of a hand-over themselves. Each other slot that is in question (without an owner, with several, or open somewhere) is looked at by itself:
  *
  * <ol>
  *   <li>The owner of the slot is the node that claims it; if several nodes claim it, the one with the highest config epoch,
@@ -53,10 +54,11 @@ public final class RepairPlan {
         RepairPlan plan = new RepairPlan(survey);
         SlotSet questioned = plan.inQuestion();
         SlotSet inherited = plan.promotions();
-        for (NodeReport primary : survey.primaries()) {
+        survey.primaries().forEach(primary -> plan.load.put(primary, primary.slots().size()));
+        // a replica that takes over may have the last keys of slots that its primary has granted
+        for (NodeReport primary : plan.load.keySet()) {
             int[] counts = StrayKeys.counts(primary, strays ? SlotSet.ALL : questioned, access);
             plan.keys.put(primary, counts);
-            plan.load.put(primary, primary.slots().size());
             if (strays) {
                 questioned = questioned.plus(SlotSet.ALL.minus(primary.slots()).filter(slot -> counts[slot] > 0));
             }
@@ -64,7 +66,12 @@ public final class RepairPlan {
         if (plan.load.isEmpty()) {
             throw new ClusterUnhealthy("no primary answers");
         }
-        questioned.minus(inherited).forEach(plan::consider);
+        SlotSet undecided = survey.undecided();
+        List<NodeReport> lost = survey.lostOwners();
+        if (!undecided.isEmpty() && !lost.isEmpty()) {
+            plan.grouped.put(new RepairStep.Forget(NO_SLOTS, lost), undecided);
+        }
+        questioned.minus(inherited).minus(undecided).forEach(plan::consider);
         return plan.steps();
     }
 
@@ -158,10 +165,11 @@ public final class RepairPlan {
     private static int turn(RepairStep step) {
         return switch (step) {
             case RepairStep.Promote _ -> 0;
-            case RepairStep.Cover _ -> 1;
-            case RepairStep.Settle _ -> 2;
-            case RepairStep.Finish _ -> 3;
-            case RepairStep.Collect _ -> 4;
+            case RepairStep.Forget _ -> 1;
+            case RepairStep.Cover _ -> 2;
+            case RepairStep.Settle _ -> 3;
+            case RepairStep.Finish _ -> 4;
+            case RepairStep.Collect _ -> 5;
         };
     }
 }

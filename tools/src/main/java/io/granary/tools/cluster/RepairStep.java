@@ -38,6 +38,25 @@ public sealed interface RepairStep {
         }
     }
 
+    /** Removes primaries that the operator has given up, so that open hand-overs of these slots do not wait for them any more. */
+    record Forget(SlotSet slots, List<NodeReport> lost) implements RepairStep {
+        @Override
+        public RepairStep of(SlotSet otherSlots) {
+            return new Forget(otherSlots, lost);
+        }
+
+        @Override
+        public String kind() {
+            return "forget";
+        }
+
+        @Override
+        public String text() {
+            return Checkup.slots(slots) + " in an undecided move: the cluster forgets " + addresses(lost)
+                    + ", and the move ends with the keys that the running nodes have; later writes are lost";
+        }
+    }
+
     /** Assigns slots without an owner to a node. */
     record Cover(SlotSet slots, NodeReport owner) implements RepairStep {
         @Override

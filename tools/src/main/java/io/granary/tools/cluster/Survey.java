@@ -206,6 +206,17 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return reports.stream().filter(report -> !report.slots().isEmpty()).toList();
     }
 
+    /** The primaries that are down and have no running replica, and whose slots no running primary has taken. */
+    public List<NodeReport> lostOwners() {
+        return down().stream().filter(node -> !covered().containsAll(node.slots()) && successor(node).isEmpty()).toList();
+    }
+
+    /** The slots whose hand-over has been open for a while. */
+    public SlotSet undecided() {
+        return complaints().map(Complaint::problem).filter(problem -> problem.is(ProblemCode.HAND_OVER_OPEN)).map(NodeProblem::slots)
+                .reduce(SlotSet.EMPTY, SlotSet::plus);
+    }
+
     /** The running replica that has most of the data of a primary. */
     public Optional<NodeReport> successor(NodeReport primary) {
         return replicasOf(primary).stream().max(Comparator.comparingLong(replica -> replica.info().number("slave_repl_offset")));

@@ -71,9 +71,9 @@ final class FixCommand implements Callable<Integer> {
         if (steps.isEmpty()) {
             screen.say("nothing is wrong with the slots");
         }
-        for (NodeReport lost : survey.down()) {
-            SlotSet slots = lost.slots().minus(survey.covered());
-            if (!slots.isEmpty() && survey.successor(lost).isEmpty()) {
+        for (NodeReport lost : survey.lostOwners()) {
+            SlotSet slots = lost.slots().minus(survey.covered()).minus(survey.undecided());
+            if (!slots.isEmpty()) {
                 screen.say("  " + Checkup.slots(slots) + " of " + lost.address() + ": no replica runs, so their keys are lost");
             }
         }

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The applications of a play. They try a write and a read at each shard and each standalone port, and remember what was acknowledged. */
 final class Clients {
@@ -30,6 +31,7 @@ final class Clients {
     private final Site site;
     private final List<Write> writes = new CopyOnWriteArrayList<>();
     private int numbers;
+    private SlotSet apart = SlotSet.EMPTY;
 
     /** @param everywhere whether all nodes of its shard have had the key on their disks */
     private record Write(String key, int slot, boolean standalone, boolean everywhere) {}
@@ -88,10 +90,16 @@ final class Clients {
         }
     }
 
+    /** From now on, these slots get attempts of their own, because they may fare worse than the other slots of their owner. */
+    void tryApart(SlotSet slots) {
+        apart = slots;
+    }
+
     /** @param lasting whether the writes must survive */
     Experience work(boolean lasting) {
         String name = "key-" + numbers++;
-        List<CompletableFuture<Attempt>> atShards = each(server -> atOwner(server, name, lasting));
+        List<CompletableFuture<Attempt>> atShards = Stream.of(SlotSet.ALL.minus(apart), apart).filter(among -> !among.isEmpty())
+                .flatMap(among -> each(server -> atOwner(server, among, name, lasting)).stream()).toList();
         List<CompletableFuture<Attempt>> atPorts = each(server -> attempt(
                 site.standalonePort(server), new Write(name + "-" + server.port(), STANDALONE_SLOT, true, false), SlotSet.EMPTY, lasting));
         SlotSet readable = SlotSet.EMPTY;
@@ -115,9 +123,9 @@ final class Clients {
     }
 
     /** The last slot of a node stands for all of them. */
-    private Attempt atOwner(SimulatedServer server, String name, boolean lasting) {
+    private Attempt atOwner(SimulatedServer server, SlotSet among, String name, boolean lasting) {
         try {
-            SlotSet slots = ownSlots(server);
+            SlotSet slots = ownSlots(server).and(among);
             int slot = slots.isEmpty() ? 0 : slots.ranges().getLast().last();
             return slots.isEmpty() ? new Attempt(slots, false, false)
                     : attempt(server.port(), new Write(TAGS[slot] + name, slot, false, false), slots, lasting);
@@ -126,7 +134,7 @@ final class Clients {
         }
     }
 
-    private static SlotSet ownSlots(SimulatedServer server) throws IOException {
+    static SlotSet ownSlots(SimulatedServer server) throws IOException {
         return SlotSet.of(NodeEntry.parseAll(Site.call(server.port(), "CLUSTER", "NODES").text()).stream()
                 .filter(NodeEntry::myself).findFirst().orElseThrow().slots());
     }
