@@ -1,5 +1,6 @@
 package io.granary.gossip;
 
+import io.granary.slots.SlotSet;
 import java.util.List;
 
 /**
@@ -12,9 +13,11 @@ import java.util.List;
  * @param election why this replica has not replaced its failed primary; empty if its primary has not failed
  * @param exclusion why this primary cannot exclude its silent replicas; empty if it has none, or the cluster allows that
  * @param unsaved why the nodes file cannot be saved; empty if it can
+ * @param undecided the slots of this primary's open hand-overs; for a replica, those of the grants that it would inherit
  */
 public record Hindrances(
-        boolean behind, List<NodeId> awaited, boolean confirming, boolean contested, String election, String exclusion, String unsaved) {
+        boolean behind, List<NodeId> awaited, boolean confirming, boolean contested, String election, String exclusion, String unsaved,
+        SlotSet undecided) {
 
-    public static final Hindrances NONE = new Hindrances(false, List.of(), false, false, "", "", "");
+    public static final Hindrances NONE = new Hindrances(false, List.of(), false, false, "", "", "", SlotSet.EMPTY);
 }

@@ -132,6 +132,11 @@ public final class HandOver {
         return open.plus(recovery.slots()).plus(lost.slots());
     }
 
+    /** The slots whose hand-over keeps this primary from taking other slots, or would do so if this replica took over. */
+    public SlotSet undecided() {
+        return state.myself.isReplica() ? known.grantedByMyShard() : frozen().plus(grants.slots());
+    }
+
     private SlotSet frozen() {
         return unsettled().and(state.myself.slots());
     }

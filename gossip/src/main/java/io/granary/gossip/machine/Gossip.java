@@ -157,7 +157,7 @@ public final class Gossip {
         return new Hindrances(
                 isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(), health.confirming(),
                 me.isVoter() && UnresolvedElections.bars(me, me.configEpoch), election.hindrance(), safety.exclusionRefusal(),
-                Objects.requireNonNullElse(state.out.failure(), ""));
+                Objects.requireNonNullElse(state.out.failure(), ""), handOver.undecided());
     }
 
     /**

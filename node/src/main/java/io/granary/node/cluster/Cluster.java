@@ -277,6 +277,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         return driver().view();
     }
 
+    @Override
     public Hindrances hindrances() {
         return driver().hindrances();
     }

@@ -1,6 +1,7 @@
 package io.granary.node.cluster;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.Hindrances;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.dispatch.NodeCall;
@@ -22,6 +23,8 @@ public interface ClusterServices {
     boolean enabled();
 
     ClusterView view();
+
+    Hindrances hindrances();
 
     /**
      * Waits until the view of the cluster meets a condition, at most {@code mostMs}. Returns the latest view. Not for an event

@@ -1,11 +1,12 @@
 package io.granary.node.slotmigration;
 
+import io.granary.node.cluster.ClusterServices;
 import io.granary.node.info.InfoSection;
 import io.granary.node.info.InfoWriter;
 import io.granary.node.slotmigration.MigrationJob.Operation;
 
-/** {@code # Migrations}: the number of running slot migrations, and the results of the remembered ones. */
-record MigrationsSection(JobLog jobs) implements InfoSection {
+/** {@code # Migrations}: the number of running slot migrations, the results of the remembered ones, and the slots of open hand-overs. */
+record MigrationsSection(JobLog jobs, ClusterServices cluster) implements InfoSection {
 
     @Override
     public String heading() {
@@ -23,6 +24,7 @@ record MigrationsSection(JobLog jobs) implements InfoSection {
                 .field("slot_imports_running", jobs.running(Operation.IMPORT))
                 .field("slot_migrations_remembered", jobs.all().size())
                 .field("slot_migrations_remembered_failed",
-                        jobs.all().stream().filter(job -> job.state() == JobState.FAILED).count());
+                        jobs.all().stream().filter(job -> job.state() == JobState.FAILED).count())
+                .field("slots_undecided", cluster.enabled() ? cluster.hindrances().undecided().toString() : "");
     }
 }

@@ -93,7 +93,7 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     public InfoSection section() {
-        return new MigrationsSection(jobs);
+        return new MigrationsSection(jobs, services.cluster());
     }
 
     JobLog jobs() {

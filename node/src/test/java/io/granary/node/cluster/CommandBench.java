@@ -3,6 +3,7 @@ package io.granary.node.cluster;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.Hindrances;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.config.BadValueException;
@@ -144,6 +145,11 @@ final class CommandBench implements ClusterServices {
     public CompletableFuture<Output.Answer> order(OperatorRequest request) {
         asked = request;
         return CompletableFuture.completedFuture(answer);
+    }
+
+    @Override
+    public Hindrances hindrances() {
+        return Hindrances.NONE;
     }
 
     @Override

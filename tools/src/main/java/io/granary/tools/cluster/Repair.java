@@ -45,7 +45,7 @@ public final class Repair {
             switch (step) {
                 case RepairStep.Promote promote -> attempt(() -> promote(promote, deadline));
                 case RepairStep.Forget forget -> attempt(() -> forget(forget, deadline));
-                case RepairStep.Cover cover -> attempt(() -> cover(cover));
+                case RepairStep.Cover cover -> attempt(() -> cover(cover, deadline));
                 case RepairStep.Settle settle -> attempt(() -> settle(settle, deadline));
                 case RepairStep.Finish finish -> finish(finish, deadline);
                 case RepairStep.Collect collect -> eachSlot(collect.slots(), deadline, slot -> collect(slot, collect));
@@ -118,9 +118,16 @@ public final class Repair {
                 throw new IOException("some nodes still know " + lost.address());
             }
         }
-        if (!deadline.await(() -> survey.again(links.access()).undecided().isEmpty())) {
-            throw new IOException("the move of " + Checkup.slots(forget.slots()) + " has not ended in time");
+    }
+
+    /** The owner first gets the slots of its own hand-over, if any. It can take the others only when the hand-over has ended. */
+    private void cover(RepairStep.Cover cover, Deadline deadline) throws IOException {
+        NodeReport owner = cover.owner();
+        assign(cover.slots().and(OpenHandOvers.slotsAt(owner, links.access())), owner);
+        if (!deadline.await(() -> OpenHandOvers.slotsAt(owner, links.access()).isEmpty())) {
+            throw new IOException(owner.address() + " takes no slots, because a move of its own slots has not ended");
         }
+        assign(cover.slots(), owner);
     }
 
     /**
@@ -128,21 +135,25 @@ public final class Repair {
      * higher epoch than the dead node before others hear of its claim. Other nodes would answer a lower claim with the claim of
      * the dead node, and the new owner would give up the slots.
      */
-    private void cover(RepairStep.Cover cover) throws IOException {
-        NodeReport now = NodeReport.of(cover.owner().address(), links.access());
+    private void assign(SlotSet wanted, NodeReport owner) throws IOException {
+        NodeReport now = NodeReport.of(owner.address(), links.access());
+        SlotSet slots = wanted.minus(now.slots());
+        if (slots.isEmpty()) {
+            return;
+        }
         SlotSet others = SlotSet.EMPTY;
         for (NodeEntry entry : now.known()) {
-            others = others.plus(SlotSet.of(entry.slots()).and(cover.slots()));
+            others = others.plus(SlotSet.of(entry.slots()).and(slots));
         }
-        links.require(cover.owner(), "MULTI");
-        links.require(cover.owner(), "CLUSTER", "BUMPEPOCH");
+        links.require(owner, "MULTI");
+        links.require(owner, "CLUSTER", "BUMPEPOCH");
         if (!others.isEmpty()) {
-            links.require(cover.owner(), words("DELSLOTS", others));
+            links.require(owner, words("DELSLOTS", others));
         }
-        links.require(cover.owner(), words("ADDSLOTS", cover.slots()));
-        for (Frame reply : links.require(cover.owner(), "EXEC").items()) {
+        links.require(owner, words("ADDSLOTS", slots));
+        for (Frame reply : links.require(owner, "EXEC").items()) {
             if (reply.isError()) {
-                throw new IOException("node " + cover.owner().address() + ": " + reply.text());
+                throw new IOException("node " + owner.address() + ": " + reply.text());
             }
         }
     }

@@ -13,9 +13,9 @@ import java.util.Map;
 /**
  * The steps after which every slot has one owner with all its keys, and no slot is MIGRATING or IMPORTING ("open").
  *
- * <p>A primary that is down is replaced by its best running replica, if it has one. Otherwise the cluster forgets it if a hand-over of slots
- * is open. The hand-over may wait for its answer or its vote, and keeps both sides from taking other slots. The nodes decide about the slots
- * of a hand-over themselves. Each other slot that is in question (without an owner, with several, or open somewhere) is looked at by itself:
+ * <p>A primary that is down is replaced by its best running replica, if it has one. An open hand-over of slots may wait for the answer or
+ * the vote of a primary without one, and neither side takes other slots meanwhile. So the cluster then forgets these primaries, and the
+ * nodes decide the hand-over themselves. Each other slot that is in question (without an owner, with several, or open somewhere) is looked at by itself:
  *
  * <ol>
  *   <li>The owner of the slot is the node that claims it; if several nodes claim it, the one with the highest config epoch,
@@ -53,12 +53,11 @@ public final class RepairPlan {
     public static List<RepairStep> of(Survey survey, boolean strays, Access access) throws IOException {
         RepairPlan plan = new RepairPlan(survey);
         SlotSet questioned = plan.inQuestion();
-        SlotSet inherited = plan.promotions();
-        survey.primaries().forEach(primary -> plan.load.put(primary, primary.slots().size()));
-        // a replica that takes over may have the last keys of slots that its primary has granted
-        for (NodeReport primary : plan.load.keySet()) {
+        SlotSet inherited = plan.promotions(access);
+        for (NodeReport primary : survey.primaries()) {
             int[] counts = StrayKeys.counts(primary, strays ? SlotSet.ALL : questioned, access);
             plan.keys.put(primary, counts);
+            plan.load.put(primary, primary.slots().size());
             if (strays) {
                 questioned = questioned.plus(SlotSet.ALL.minus(primary.slots()).filter(slot -> counts[slot] > 0));
             }
@@ -66,30 +65,57 @@ public final class RepairPlan {
         if (plan.load.isEmpty()) {
             throw new ClusterUnhealthy("no primary answers");
         }
-        SlotSet undecided = survey.undecided();
-        List<NodeReport> lost = survey.lostOwners();
-        if (!undecided.isEmpty() && !lost.isEmpty()) {
-            plan.grouped.put(new RepairStep.Forget(NO_SLOTS, lost), undecided);
-        }
-        questioned.minus(inherited).minus(undecided).forEach(plan::consider);
+        questioned.minus(inherited).minus(plan.handOvers(inherited, access)).forEach(plan::consider);
         return plan.steps();
     }
 
     /** Plans the promotions, and returns their slots. */
-    private SlotSet promotions() {
+    private SlotSet promotions(Access access) throws IOException {
         List<NodeReport> owners = survey.owners();
         boolean majority = 2 * owners.stream().filter(NodeReport::runs).count() > owners.size();
         SlotSet inherited = SlotSet.EMPTY;
         for (NodeReport former : survey.down()) {
             SlotSet slots = former.slots().minus(survey.covered());
             NodeReport replica = survey.successor(former).orElse(null);
-            if (replica != null && !slots.isEmpty()) {
-                grouped.put(new RepairStep.Promote(NO_SLOTS, former, replica, majority ? Manner.FORCE : Manner.TAKEOVER), slots);
+            if (replica == null) {
+                continue;
+            }
+            // A source that has granted its last slots has no election, but its replica may have the last copy of their keys.
+            SlotSet rescued = slots.isEmpty() ? OpenHandOvers.slotsAt(replica, access).and(lostSlots()) : slots;
+            if (!rescued.isEmpty()) {
+                Manner manner = majority && !slots.isEmpty() ? Manner.FORCE : Manner.TAKEOVER;
+                grouped.put(new RepairStep.Promote(NO_SLOTS, former, replica, manner), rescued);
                 load.put(replica, slots.size());
                 inherited = inherited.plus(slots);
             }
         }
         return inherited;
+    }
+
+    private SlotSet lostSlots() {
+        return survey.lostOwners().stream().map(NodeReport::slots).reduce(SlotSet.EMPTY, SlotSet::plus).minus(survey.covered());
+    }
+
+    /** Plans the end of the open hand-overs of present and future primaries, and returns their slots. */
+    private SlotSet handOvers(SlotSet inherited, Access access) throws IOException {
+        SlotSet undecided = SlotSet.EMPTY;
+        for (NodeReport primary : List.copyOf(load.keySet())) {
+            SlotSet slots = OpenHandOvers.slotsAt(primary, access);
+            undecided = undecided.plus(slots);
+            SlotSet free = slots.minus(survey.covered()).minus(inherited);
+            if (load.get(primary) == 0 && !free.isEmpty()) {
+                // a node without slots cannot be elected to take them back
+                grouped.put(new RepairStep.Cover(NO_SLOTS, primary), free);
+                load.put(primary, free.size());
+            }
+        }
+        List<String> lost = survey.lostOwners().stream().map(NodeReport::id).toList();
+        if (!undecided.isEmpty() && !lost.isEmpty()) {
+            // a replica that returns would introduce its primary again
+            grouped.put(new RepairStep.Forget(NO_SLOTS, survey.down().stream()
+                    .filter(node -> lost.contains(node.id()) || node.hasEntry() && lost.contains(node.self().primaryId())).toList()), undecided);
+        }
+        return undecided;
     }
 
     private SlotSet inQuestion() {

@@ -38,7 +38,7 @@ public sealed interface RepairStep {
         }
     }
 
-    /** Removes primaries that the operator has given up, so that open hand-overs of these slots do not wait for them any more. */
+    /** Removes the shards that the operator has given up, so that the hand-overs of these slots do not wait for them any more. */
     record Forget(SlotSet slots, List<NodeReport> lost) implements RepairStep {
         @Override
         public RepairStep of(SlotSet otherSlots) {
@@ -53,7 +53,7 @@ public sealed interface RepairStep {
         @Override
         public String text() {
             return Checkup.slots(slots) + " in an undecided move: the cluster forgets " + addresses(lost)
-                    + ", and the move ends with the keys that the running nodes have; later writes are lost";
+                    + ", so that the move ends; writes that only the forgotten nodes have are lost";
         }
     }
 

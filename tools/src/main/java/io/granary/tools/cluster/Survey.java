@@ -73,7 +73,16 @@ public record Survey(List<NodeReport> reports, Caller caller) {
                 entry.id(), _ -> NodeReport.silent(entry, places.remove(entry.address()))));
         places.values().stream().filter(report -> !report.reachable())
                 .forEach(report -> reports.putIfAbsent(report.address().toString(), report));
-        return new Survey(reports.values().stream().sorted(BY_ADDRESS).toList(), access.caller());
+        return new Survey(reports.values().stream().sorted(BY_ADDRESS).toList(), access.caller()).withUnheardClaims();
+    }
+
+    /** The first node may have missed the last claim of a node that is down. If slots seem to have no owner, the other nodes may know it. */
+    private Survey withUnheardClaims() {
+        SlotSet unowned = reports.stream().map(NodeReport::slots).reduce(SlotSet.ALL, SlotSet::minus);
+        List<NodeEntry> claims = unowned.isEmpty() ? List.of() : answering().stream().flatMap(witness -> witness.known().stream())
+                .filter(entry -> SlotSet.of(entry.slots()).intersects(unowned)).toList();
+        return new Survey(reports.stream().map(node -> node.runs() ? node : claims.stream().filter(claim -> claim.id().equals(node.id()))
+                .findFirst().map(claim -> NodeReport.silent(claim, node)).orElse(node)).toList(), caller);
     }
 
     /**
@@ -206,15 +215,9 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return reports.stream().filter(report -> !report.slots().isEmpty()).toList();
     }
 
-    /** The primaries that are down and have no running replica, and whose slots no running primary has taken. */
+    /** The primaries that are down without a running replica, and have slots that no running primary owns. */
     public List<NodeReport> lostOwners() {
         return down().stream().filter(node -> !covered().containsAll(node.slots()) && successor(node).isEmpty()).toList();
-    }
-
-    /** The slots whose hand-over has been open for a while. */
-    public SlotSet undecided() {
-        return complaints().map(Complaint::problem).filter(problem -> problem.is(ProblemCode.HAND_OVER_OPEN)).map(NodeProblem::slots)
-                .reduce(SlotSet.EMPTY, SlotSet::plus);
     }
 
     /** The running replica that has most of the data of a primary. */

@@ -49,7 +49,8 @@ final class FixCommand implements Callable<Integer> {
     @Option(names = {"--fix-with-unreachable-primaries", "--fix-with-unreachable-masters",
             "--cluster-fix-with-unreachable-primaries", "--cluster-fix-with-unreachable-masters"},
             description = "give up the primaries that are down. A running replica takes over with the data that it has. The slots of a "
-                    + "primary without one go to other primaries without their keys. When it comes back, it deletes these keys")
+                    + "primary without one go to other primaries without their keys. When it comes back, it deletes these keys. "
+                    + "If a move of slots is undecided, the cluster also forgets its shard")
     private boolean unreachablePrimaries;
 
     @Option(names = {"--replace", "--cluster-replace"},
@@ -71,8 +72,9 @@ final class FixCommand implements Callable<Integer> {
         if (steps.isEmpty()) {
             screen.say("nothing is wrong with the slots");
         }
+        SlotSet undecided = steps.stream().filter(RepairStep.Forget.class::isInstance).map(RepairStep::slots).findAny().orElse(SlotSet.EMPTY);
         for (NodeReport lost : survey.lostOwners()) {
-            SlotSet slots = lost.slots().minus(survey.covered()).minus(survey.undecided());
+            SlotSet slots = lost.slots().minus(survey.covered()).minus(undecided);
             if (!slots.isEmpty()) {
                 screen.say("  " + Checkup.slots(slots) + " of " + lost.address() + ": no replica runs, so their keys are lost");
             }

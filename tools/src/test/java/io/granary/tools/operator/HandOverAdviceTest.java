@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Tag;
 class HandOverAdviceTest extends WithOperator {
 
     private static final int FIRST = 1;
-    private static final int LAST = 2;
     /** A slow disk leaves time for a fault between two steps. */
     private static final int SYNC_MS = 100;
 
@@ -38,6 +37,8 @@ class HandOverAdviceTest extends WithOperator {
         }
     }
 
+    /** The slot in the middle has no key. */
+    private SlotSet moved = SlotSet.parse("1-3");
     private Site site;
     private Clients clients;
     private SimulatedServer source;
@@ -51,14 +52,14 @@ class HandOverAdviceTest extends WithOperator {
     @Simulated
     void theCandidateOfAContestedSourceIsStarted() throws IOException {
         contestTheSource();
-        repairWithoutALoss();
+        repairAndRequire(moved);
     }
 
     @Simulated
     void theCandidateOfAContestedSourceIsRemoved() throws IOException {
         SimulatedServer candidate = contestTheSource();
         site.lose(candidate, true);
-        repairWithoutALoss();
+        repairAndRequire(moved);
     }
 
     /** Seeds in a row take turns with the moments and the machines. */
@@ -66,49 +67,94 @@ class HandOverAdviceTest extends WithOperator {
     void machinesAreLostForGood() throws IOException {
         long turn = Simulation.seed() - 1;
         Loss loss = Loss.values()[Math.floorMod(turn / 2, Loss.values().length)];
-        moveUntilTheGrant(loss.shards, 1);
-        if (turn % 2 != 0) {
+        moveUntilTheGrant(Setting.PROMISE_ON_DISK, loss.shards, 1);
+        boolean claimed = turn % 2 != 0;
+        if (claimed) {
             until(() -> !source.view().isMine(FIRST));
         }
-        Simulation.note(loss + (source.view().isMine(FIRST) ? " before the claim" : " after the claim"));
+        Simulation.note(loss + (claimed ? " after the claim" : " before the claim"));
         loss.machines.forEach(machine -> site.lose(site.servers().get(machine), true));
-        repairWithoutALoss();
+        // before the claim, the shard of the target cannot know that its copy is complete
+        repairAndRequire(claimed || !site.shards().getFirst().stream().allMatch(site::isLost) ? moved : SlotSet.EMPTY);
+    }
+
+    /** The source has no slots left, and it or its replica has the last copy of their keys. */
+    @Simulated(seeds = 4)
+    void machinesAreLostWhileTheSourceIsDrained() throws IOException {
+        moved = SlotSet.parse("0-5460");
+        machinesAreLostForGood();
+    }
+
+    /** The first successor of the target wins the slots, and only the source hears of it. The second one is elected without them. */
+    @Simulated
+    @Tag("soak")
+    void aSuccessorThatOnlyTheSourceHasHeardIsLost() throws IOException {
+        // with a write quorum, neither replica would be elected without the other
+        moveUntilTheGrant(Setting.SYNCED, 6, 2);
+        SimulatedServer successor = site.shards().get(1).get(1);
+        SimulatedServer sibling = site.shards().get(1).get(2);
+        List<SimulatedServer> ofSource = site.shards().getFirst();
+        ofSource.forEach(server -> site.cut(server, successor));
+        List.of(target, successor).forEach(server -> site.cut(server, sibling));
+        site.pause(sibling);
+        until(() -> !successor.view().owner(FIRST).id().equals(source.view().myself().id()));
+        site.lose(target, true);
+        successor.disk().syncMs(SYNC_MS);
+        until(() -> successor.view().isMine(FIRST));
+        beHeardOnlyBy(successor, source);
+        successor.host().healTowards(source.host());
+        source.host().healTowards(successor.host());
+        ofSource.subList(1, ofSource.size()).forEach(site::pause);
+        until(() -> source.view().owner(FIRST).id().equals(successor.view().myself().id()));
+        site.lose(successor, true);
+        site.pause(source);
+        site.revive(sibling);
+        until(() -> sibling.view().myself().isPrimary());
+        assertThat(sibling.view().isMine(FIRST)).isFalse();
+        ofSource.forEach(site::revive);
+        repairAndRequire(moved);
+    }
+
+    private void beHeardOnlyBy(SimulatedServer sender, SimulatedServer hearer) {
+        site.servers().stream().filter(server -> server != hearer && server != sender).forEach(server -> sender.host().cutTowards(server.host()));
     }
 
     /** A replica of the source gets votes during the grant, and dies before it hears them. Returns this replica. */
     private SimulatedServer contestTheSource() throws IOException {
-        moveUntilTheGrant(3, 1);
+        moveUntilTheGrant(Setting.PROMISE_ON_DISK, 3, 1);
         SimulatedServer candidate = site.shards().getFirst().getLast();
         site.cut(source, target);
         site.servers().stream().filter(server -> server != candidate).forEach(server -> server.host().cutTowards(candidate.host()));
         Site.call(candidate.port(), "CLUSTER", "FAILOVER", "FORCE");
-        Pause.ms(2 * NODE_TIMEOUT_MS);
+        Pause.ms(2L * NODE_TIMEOUT_MS);
         site.kill(candidate, true);
         site.servers().forEach(site::reconnect);
         return candidate;
     }
 
-    private void moveUntilTheGrant(int shards, int replicas) throws IOException {
-        site = formed(Setting.PROMISE_ON_DISK, shards, replicas);
+    private void moveUntilTheGrant(Setting setting, int shards, int replicas) throws IOException {
+        site = formed(setting, shards, replicas);
         source = site.shards().getFirst().getFirst();
         target = site.shards().get(1).getFirst();
         clients = new Clients(site);
         clients.fill();
-        clients.tryApart(SlotSet.of(FIRST, LAST));
+        clients.tryApart(moved);
         clients.work(true);
         List.of(source, target).forEach(server -> server.disk().syncMs(SYNC_MS));
-        Site.call(source.port(), "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", FIRST, LAST, "NODE", target.view().myself().id().hex());
+        Site.call(source.port(), "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", moved.next(0), moved.ranges().getLast().last(),
+                "NODE", target.view().myself().id().hex());
         until(() -> !source.view().handOvers().grants().isEmpty());
     }
 
     private static void until(Callable<Boolean> condition) {
-        await().pollInterval(Duration.ofMillis(1)).until(condition);
+        await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(1)).until(condition);
     }
 
-    private void repairWithoutALoss() throws IOException {
-        Pause.ms(4 * NODE_TIMEOUT_MS);
+    /** @param kept the slots that must have all their writes, even if a command has named a loss */
+    private void repairAndRequire(SlotSet kept) throws IOException {
+        Pause.ms(4L * NODE_TIMEOUT_MS);
         Operator operator = operator(site);
         repair(site, clients, operator);
-        clients.requireWrites(operator.givenUp().minus(SlotSet.of(FIRST, LAST)));
+        clients.requireWrites(operator.givenUp().minus(kept));
     }
 }

@@ -1,0 +1,20 @@
+package io.granary.tools.cluster;
+
+import io.granary.slots.SlotSet;
+import io.granary.tools.client.Access;
+import io.granary.tools.client.Connection;
+import java.io.IOException;
+
+/** Asks a node about its hand-overs of slots. A primary takes no other slots and no new config epoch while one is open. */
+final class OpenHandOvers {
+
+    private OpenHandOvers() {}
+
+    /** A replica names the slots of the hand-overs that it would inherit. Redis, Valkey and release 0.2 name none. */
+    static SlotSet slotsAt(NodeReport node, Access access) throws IOException {
+        try (Connection connection = Connection.open(node.address(), access)) {
+            String ranges = InfoText.parse(connection.text("INFO", "migrations")).text("slots_undecided");
+            return ranges.isEmpty() ? SlotSet.EMPTY : SlotSet.parse(ranges);
+        }
+    }
+}
