@@ -13,6 +13,7 @@ import io.granary.node.snapshot.PersistenceFigures;
 import io.granary.node.snapshot.SaveState;
 import io.granary.node.system.Clock;
 import java.util.Locale;
+import java.util.function.BooleanSupplier;
 
 /** The problems with the files of the data: the node loads them, or cannot write them. */
 final class FileProblems implements ProblemSource {
@@ -24,8 +25,10 @@ final class FileProblems implements ProblemSource {
     private final Clock clock;
     private final Persistence persistence;
     private final AppendOnlyFile appendOnlyFile;
+    private final BooleanSupplier refusesAllReads;
 
-    FileProblems(Foundation base, Copies copies) {
+    FileProblems(Foundation base, Copies copies, BooleanSupplier refusesAllReads) {
+        this.refusesAllReads = refusesAllReads;
         condition = base.condition();
         clock = base.clock();
         persistence = copies.persistence();
@@ -43,7 +46,7 @@ final class FileProblems implements ProblemSource {
         }
         AofFigures aof = appendOnlyFile.figures();
         if (!aof.writeFailure().isEmpty()) {
-            failed(report, ProblemCode.AOF_FAILED, true, "cannot write its append-only file (" + aof.writeFailure() + ")");
+            unwritten(report, "cannot write its append-only file (" + aof.writeFailure() + ")");
         } else if (aof.enabled() && aof.lastRewriteFailed()) {
             failed(report, ProblemCode.REWRITE_FAILED, false, "could not rewrite its append-only file");
         }
@@ -58,6 +61,14 @@ final class FileProblems implements ProblemSource {
         PersistenceFigures now = PersistenceFigures.of(persistence, clock.unixMs());
         return now.bytesToLoad() == 0 ? ""
                 : String.format(Locale.ROOT, " (%.0f %%, about %d s left)", now.loadedPercent(), now.loadSecondsLeft());
+    }
+
+    private void unwritten(ProblemReport report, String cause) {
+        if (!condition.replica() && refusesAllReads.getAsBoolean()) {
+            report.addForOwnSlots(Problem.of(ProblemCode.AOF_FAILED, Effect.NO_SERVICE, "refuses writes and reads, because it " + cause));
+        } else {
+            failed(report, ProblemCode.AOF_FAILED, true, cause);
+        }
     }
 
     private void failed(ProblemReport report, ProblemCode code, boolean refusesWrites, String cause) {

@@ -27,9 +27,10 @@ final class NodeProblems {
     NodeProblems(Parts node, WriteLease lease, ReplyGate gate, EventLoops loops, StandaloneServers standalone, IntSupplier standalonePorts) {
         Foundation base = node.base();
         logins = new PeerLogins(node, standalonePorts);
+        ReplicationProblems replication = new ReplicationProblems(base, node.storage(), node.copies(), node.peers(), gate);
         List<ProblemSource> sources = new ArrayList<>(List.of(
-                new ProcessProblems(base, node.clients()), new StalledLoops(loops, base.clock()), new FileProblems(base, node.copies()),
-                node.storage().memoryGuard()::report, new ReplicationProblems(base, node.storage(), node.copies(), node.peers(), gate),
+                new ProcessProblems(base, node.clients()), new StalledLoops(loops, base.clock()),
+                new FileProblems(base, node.copies(), replication::refusesAllReads), node.storage().memoryGuard()::report, replication,
                 new ClusterProblems(node.peers().cluster(), lease, base.condition(), base.configuration()),
                 report -> standalone.report(report, standalonePorts.getAsInt()), logins,
                 new CertificateProblems(base.tls(), base.clock()),

@@ -71,7 +71,7 @@ final class ReplicationProblems implements ProblemSource {
             List<String> silent = shortfall.silent();
             String reason = silent.isEmpty() ? "no replica in another availability zone can confirm them"
                     : String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do") + " not confirm them";
-            boolean unreadable = condition.linearizable() && !isAnySlotConfirmed();
+            boolean unreadable = refusesAllReads();
             String reads = unreadable ? " and reads"
                     : shortfall.unconfirmed() && condition.linearizable() ? " and the reads of slots with an unconfirmed write" : "";
             String refusal = peers.cluster().hindrances().exclusion();
@@ -99,6 +99,11 @@ final class ReplicationProblems implements ProblemSource {
                 : String.join(" and ", uncounted) + (uncounted.size() == 1 ? " does" : " do") + " not count for cluster-write-quorum";
         report.ifLasting().addForOwnSlots(Problem.of(ProblemCode.ONE_COPY, uncounted.isEmpty() ? Effect.NONE : Effect.AT_RISK,
                 "has the only copy of new writes, because " + reason).with(uncounted));
+    }
+
+    /** A linearizable read needs the last change of its slot on the disk and at the replicas. */
+    boolean refusesAllReads() {
+        return condition.linearizable() && !isAnySlotConfirmed();
     }
 
     /** Without a connected replica, no part of the log is confirmed, however old it is. */

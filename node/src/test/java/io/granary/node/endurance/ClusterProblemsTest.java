@@ -67,6 +67,17 @@ class ClusterProblemsTest {
     }
 
     @Simulated
+    void aFullDiskStopsAllReadsAfterAChangeOfAllSlots() {
+        primary.disk().full(true);
+        assertThat(primary.accepts("FLUSHALL")).isFalse();
+        assertThat(primary.ask("GET", "{b}")).startsWith("TRYAGAIN");
+        assertThat(Reported.await(() -> Reported.by(primary.port()), ProblemCode.AOF_FAILED, NO_SERVICE).slots()).isEqualTo(FIRST_SLOTS);
+        primary.disk().full(false);
+        cluster.await("the primary accepts writes", () -> write().equals("OK"));
+        assertThat(Reported.by(primary.port())).extracting(Reported::code).doesNotContain("aof-failed");
+    }
+
+    @Simulated
     void aFullDiskIsAProblemOfItsNodeAndOfThePrimaryThatWaitsForIt() {
         replica.disk().full(true);
         assertThat(write()).startsWith("UNCONFIRMED");

@@ -31,7 +31,7 @@ final class Clients {
     private final Site site;
     private final List<Write> writes = new CopyOnWriteArrayList<>();
     private int numbers;
-    private SlotSet apart = SlotSet.EMPTY;
+    private SlotSet moving = SlotSet.EMPTY;
 
     /** @param everywhere whether all nodes of its shard have had the key on their disks */
     private record Write(String key, int slot, boolean standalone, boolean everywhere) {}
@@ -90,15 +90,15 @@ final class Clients {
         }
     }
 
-    /** From now on, these slots get attempts of their own, because they may fare worse than the other slots of their owner. */
-    void tryApart(SlotSet slots) {
-        apart = slots;
+    /** These slots change their shard. They get attempts of their own, because they may fare worse than the other slots of their owner. */
+    void moving(SlotSet slots) {
+        moving = slots;
     }
 
     /** @param lasting whether the writes must survive */
     Experience work(boolean lasting) {
         String name = "key-" + numbers++;
-        List<CompletableFuture<Attempt>> atShards = Stream.of(SlotSet.ALL.minus(apart), apart).filter(among -> !among.isEmpty())
+        List<CompletableFuture<Attempt>> atShards = Stream.of(SlotSet.ALL.minus(moving), moving).filter(among -> !among.isEmpty())
                 .flatMap(among -> each(server -> atOwner(server, among, name, lasting)).stream()).toList();
         List<CompletableFuture<Attempt>> atPorts = each(server -> attempt(
                 site.standalonePort(server), new Write(name + "-" + server.port(), STANDALONE_SLOT, true, false), SlotSet.EMPTY, lasting));
@@ -169,7 +169,8 @@ final class Clients {
         for (SimulatedServer server : site.answering()) {
             SlotSet slots = ownSlots(server);
             for (Write write : writes) {
-                boolean excused = givenUp.contains(write.slot) && (!write.everywhere || firstShardOf(write.slot).stream().allMatch(site::isLost));
+                boolean excused = givenUp.contains(write.slot)
+                        && (!write.everywhere || moving.contains(write.slot) || firstShardOf(write.slot).stream().allMatch(site::isLost));
                 if (slots.contains(write.slot) && !excused
                         && Site.call(write.standalone ? site.standalonePort(server) : server.port(), "GET", write.key) instanceof Frame.Null) {
                     missing.add(write);

@@ -8,10 +8,16 @@ import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.slots.SlotSet;
+import io.granary.tools.operator.Fault.Kind;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 
@@ -20,6 +26,8 @@ import org.junit.jupiter.api.Tag;
 class HandOverAdviceTest extends WithOperator {
 
     private static final int FIRST = 1;
+    private static final int FAULTS_MAX = 3;
+    private static final Set<Kind> OF_MACHINES = EnumSet.range(Kind.KILL, Kind.FULL_DISK);
     /** A slow disk leaves time for a fault between two steps. */
     private static final int SYNC_MS = 100;
 
@@ -85,6 +93,22 @@ class HandOverAdviceTest extends WithOperator {
         machinesAreLostForGood();
     }
 
+    @Simulated
+    void randomFaultsStrikeDuringAHandOver() throws IOException {
+        RandomGenerator random = new SplittableRandom(Simulation.seed());
+        List<Fault> faults = Stream.generate(() -> Fault.random(random)).filter(fault -> OF_MACHINES.contains(fault.kind()))
+                .limit(random.nextInt(1, FAULTS_MAX + 1)).toList();
+        moved = random.nextInt(4) == 0 ? SlotSet.parse("0-5460") : moved;
+        moveUntilTheGrant(Setting.PROMISE_ON_DISK, 3, 1);
+        Pause.ms(random.nextInt(6 * SYNC_MS));
+        for (Fault fault : Simulation.steps(faults)) {
+            Simulation.note(fault.toString());
+            fault.strike(site);
+            Pause.ms(fault.thenMs());
+        }
+        repairAndRequire(SlotSet.EMPTY);
+    }
+
     /** The first successor of the target wins the slots, and only the source hears of it. The second one is elected without them. */
     @Simulated
     @Tag("soak")
@@ -138,7 +162,7 @@ class HandOverAdviceTest extends WithOperator {
         target = site.shards().get(1).getFirst();
         clients = new Clients(site);
         clients.fill();
-        clients.tryApart(moved);
+        clients.moving(moved);
         clients.work(true);
         List.of(source, target).forEach(server -> server.disk().syncMs(SYNC_MS));
         Site.call(source.port(), "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", moved.next(0), moved.ranges().getLast().last(),
