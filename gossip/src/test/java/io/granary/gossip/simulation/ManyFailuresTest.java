@@ -36,6 +36,13 @@ final class ManyFailuresTest {
     }
 
     @Test
+    void aThirdOf45KilledPrimariesIsReplacedWithinTwoSeconds() {
+        start(45);
+        write();
+        assertThat(replaceAThird(45, false)).isLessThanOrEqualTo(2000);
+    }
+
+    @Test
     @Tag("soak")
     void aThirdOf150SilentPrimariesIsReplacedWithinThreeSeconds() {
         start(150);
@@ -44,6 +51,7 @@ final class ManyFailuresTest {
     }
 
     @Test
+    @Tag("soak")
     void aThirdOf150KilledPrimariesIsReplacedWithinThreeSeconds() {
         start(150);
         write();

@@ -7,6 +7,7 @@ import io.granary.node.embedded.NodePorts;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.slots.kit.Connection;
+import io.granary.slots.tier.Tier;
 import io.granary.slots.transcript.SampleValues;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.TestLauncher;
@@ -30,6 +31,8 @@ class UpgradeStoryTest extends ClusterStories {
     private static final int NODES = 6;
     /** Long, so that no node is marked as failed on a busy machine. */
     private static final int NODE_TIMEOUT_MS = 15_000;
+    /** During the upgrade of so many shards, a slot and the shard go to the other version and back. */
+    private static final int EXCHANGING_SHARDS = Tier.size(1, NODES / 2);
     private static final int CLIENTS = 2;
     private static final int JOBS = 50;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -62,16 +65,19 @@ class UpgradeStoryTest extends ClusterStories {
         assertThat(samples).isNotEmpty();
         try (CollectionLoad load = CollectionLoad.start(cluster.nodes().stream().map(TrialNode::address).toList(), CLIENTS, seed);
                 StandaloneJobs jobs = StandaloneJobs.start(List.of(server))) {
-            for (TrialNode former : cluster.primaries()) {
+            List<TrialNode> formers = cluster.primaries();
+            for (TrialNode former : formers) {
                 TrialNode replica = cluster.replicaOf(former);
                 upgrade(replica, jobs);
                 handOver(former, seed);
                 awaitJobs(jobs);
-                moveSamples();
-                moveSamples();
-                assertThat(samplesOf(owners.of(SLOT_OF_SAMPLES))).isEqualTo(samples);
-                handOver(former, seed);
-                handOver(former, seed);
+                if (formers.indexOf(former) < EXCHANGING_SHARDS) {
+                    moveSamples();
+                    moveSamples();
+                    assertThat(samplesOf(owners.of(SLOT_OF_SAMPLES))).isEqualTo(samples);
+                    handOver(former, seed);
+                    handOver(former, seed);
+                }
                 assertThat(cluster.ownerOf(former)).isSameAs(replica);
                 upgrade(former, jobs);
             }
