@@ -144,7 +144,7 @@ public final class ClusterProblems implements ProblemSource {
             SlotSet claimed = grant.slots().minus(open.frozen());
             if (!claimed.isEmpty()) {
                 report.ifLasting().add(Problem.of(ProblemCode.HAND_OVER_OPEN, Effect.AT_RISK,
-                                "has moved " + counted(claimed) + " to another node, and keeps the keys until the move is decided")
+                                "has granted " + counted(claimed) + " to another node, and keeps the keys until the move is decided")
                         .in(claimed).with(addresses(known(view, Stream.of(grant.target())))));
             }
         }

@@ -12,6 +12,9 @@ final class OpenHandOvers {
 
     /** A replica names the slots of the hand-overs that it would inherit. Redis, Valkey and release 0.2 name none. */
     static SlotSet slotsAt(NodeReport node, Access access) throws IOException {
+        if (!node.isGranary()) {
+            return SlotSet.EMPTY;
+        }
         try (Connection connection = Connection.open(node.address(), access)) {
             String ranges = InfoText.parse(connection.text("INFO", "migrations")).text("slots_undecided");
             return ranges.isEmpty() ? SlotSet.EMPTY : SlotSet.parse(ranges);

@@ -113,19 +113,22 @@ public final class Repair {
     }
 
     private void forget(RepairStep.Forget forget, Deadline deadline) throws IOException {
-        for (NodeReport lost : forget.lost()) {
+        for (NodeReport lost : forget.givenUp()) {
             if (!new Leaving(survey, lost, links).forget(deadline)) {
                 throw new IOException("some nodes still know " + lost.address());
             }
         }
     }
 
-    /** The owner first gets the slots of its own hand-over, if any. It can take the others only when the hand-over has ended. */
+    /** The owner first gets the slots of its own hand-over, if any. Those of a lost primary need a new epoch, so the hand-over must end. */
     private void cover(RepairStep.Cover cover, Deadline deadline) throws IOException {
         NodeReport owner = cover.owner();
-        assign(cover.slots().and(OpenHandOvers.slotsAt(owner, links.access())), owner);
-        if (!deadline.await(() -> OpenHandOvers.slotsAt(owner, links.access()).isEmpty())) {
-            throw new IOException(owner.address() + " takes no slots, because a move of its own slots has not ended");
+        SlotSet granted = cover.slots().and(OpenHandOvers.slotsAt(owner, links.access()));
+        if (!granted.isEmpty()) {
+            assign(granted, owner);
+        }
+        if (!survey.lostOwners().isEmpty() && !deadline.await(() -> OpenHandOvers.slotsAt(owner, links.access()).isEmpty())) {
+            throw new IOException(owner.address() + " cannot take slots yet, because a move of its own slots has not ended");
         }
         assign(cover.slots(), owner);
     }
@@ -136,11 +139,12 @@ public final class Repair {
      * the dead node, and the new owner would give up the slots.
      */
     private void assign(SlotSet wanted, NodeReport owner) throws IOException {
-        NodeReport now = NodeReport.of(owner.address(), links.access());
-        SlotSet slots = wanted.minus(now.slots());
+        // since the plan was made, a hand-over may have ended, or a promoted replica may have brought slots that no other node knew of
+        SlotSet slots = wanted.minus(survey.again(links.access()).covered());
         if (slots.isEmpty()) {
             return;
         }
+        NodeReport now = NodeReport.of(owner.address(), links.access());
         SlotSet others = SlotSet.EMPTY;
         for (NodeEntry entry : now.known()) {
             others = others.plus(SlotSet.of(entry.slots()).and(slots));

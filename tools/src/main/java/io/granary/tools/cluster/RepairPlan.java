@@ -14,7 +14,7 @@ import java.util.Map;
  * The steps after which every slot has one owner with all its keys, and no slot is MIGRATING or IMPORTING ("open").
  *
  * <p>A primary that is down is replaced by its best running replica, if it has one. An open hand-over of slots may wait for the answer or
- * the vote of a primary without one, and neither side takes other slots meanwhile. So the cluster then forgets these primaries, and the
+ * the vote of a lost primary, and neither side takes other slots meanwhile. So the cluster then forgets these primaries, and the
  * nodes decide the hand-over themselves. Each other slot that is in question (without an owner, with several, or open somewhere) is looked at by itself:
  *
  * <ol>
@@ -98,18 +98,18 @@ public final class RepairPlan {
 
     /** Plans the end of the open hand-overs of present and future primaries, and returns their slots. */
     private SlotSet handOvers(SlotSet inherited, Access access) throws IOException {
+        List<String> lost = survey.lostOwners().stream().map(NodeReport::id).toList();
         SlotSet undecided = SlotSet.EMPTY;
         for (NodeReport primary : List.copyOf(load.keySet())) {
             SlotSet slots = OpenHandOvers.slotsAt(primary, access);
             undecided = undecided.plus(slots);
             SlotSet free = slots.minus(survey.covered()).minus(inherited);
-            if (load.get(primary) == 0 && !free.isEmpty()) {
-                // a node without slots cannot be elected to take them back
+            // A source takes the slots back when their owner is forgotten. But it may need an election for that, and so other slots.
+            if (!free.isEmpty() && (lost.isEmpty() || load.get(primary) == 0)) {
                 grouped.put(new RepairStep.Cover(NO_SLOTS, primary), free);
-                load.put(primary, free.size());
+                load.merge(primary, free.size(), Integer::sum);
             }
         }
-        List<String> lost = survey.lostOwners().stream().map(NodeReport::id).toList();
         if (!undecided.isEmpty() && !lost.isEmpty()) {
             // a replica that returns would introduce its primary again
             grouped.put(new RepairStep.Forget(NO_SLOTS, survey.down().stream()

@@ -19,6 +19,11 @@ public sealed interface RepairStep {
     /** The same repair for other slots. */
     RepairStep of(SlotSet otherSlots);
 
+    /** The nodes that this step replaces or removes. */
+    default List<NodeReport> givenUp() {
+        return List.of();
+    }
+
     /** Lets a replica replace a primary that the operator has given up. */
     record Promote(SlotSet slots, NodeReport former, NodeReport replica, Failover.Manner manner) implements RepairStep {
         @Override
@@ -32,6 +37,11 @@ public sealed interface RepairStep {
         }
 
         @Override
+        public List<NodeReport> givenUp() {
+            return List.of(former);
+        }
+
+        @Override
         public String text() {
             return Checkup.slots(slots) + " of " + former.address() + ": its replica " + replica.address() + " takes over with "
                     + Phrases.count(replica.keys(), "key", "keys") + "; writes that this replica lacks are lost";
@@ -39,10 +49,10 @@ public sealed interface RepairStep {
     }
 
     /** Removes the shards that the operator has given up, so that the hand-overs of these slots do not wait for them any more. */
-    record Forget(SlotSet slots, List<NodeReport> lost) implements RepairStep {
+    record Forget(SlotSet slots, List<NodeReport> givenUp) implements RepairStep {
         @Override
         public RepairStep of(SlotSet otherSlots) {
-            return new Forget(otherSlots, lost);
+            return new Forget(otherSlots, givenUp);
         }
 
         @Override
@@ -52,7 +62,7 @@ public sealed interface RepairStep {
 
         @Override
         public String text() {
-            return Checkup.slots(slots) + " in an undecided move: the cluster forgets " + addresses(lost)
+            return Checkup.slots(slots) + " in an undecided move: the cluster forgets " + addresses(givenUp)
                     + ", so that the move ends; writes that only the forgotten nodes have are lost";
         }
     }

@@ -76,7 +76,7 @@ public record Survey(List<NodeReport> reports, Caller caller) {
         return new Survey(reports.values().stream().sorted(BY_ADDRESS).toList(), access.caller()).withUnheardClaims();
     }
 
-    /** The first node may have missed the last claim of a node that is down. If slots seem to have no owner, the other nodes may know it. */
+    /** The first node may have missed the last claim of a node that is down. If slots seem to have no owner, the other nodes may know that claim. */
     private Survey withUnheardClaims() {
         SlotSet unowned = reports.stream().map(NodeReport::slots).reduce(SlotSet.ALL, SlotSet::minus);
         List<NodeEntry> claims = unowned.isEmpty() ? List.of() : answering().stream().flatMap(witness -> witness.known().stream())

@@ -50,7 +50,7 @@ final class FixCommand implements Callable<Integer> {
             "--cluster-fix-with-unreachable-primaries", "--cluster-fix-with-unreachable-masters"},
             description = "give up the primaries that are down. A running replica takes over with the data that it has. The slots of a "
                     + "primary without one go to other primaries without their keys. When it comes back, it deletes these keys. "
-                    + "If a move of slots is undecided, the cluster also forgets its shard")
+                    + "If a move of slots is undecided, the cluster also forgets these primaries and their replicas")
     private boolean unreachablePrimaries;
 
     @Option(names = {"--replace", "--cluster-replace"},
@@ -68,6 +68,10 @@ final class FixCommand implements Callable<Integer> {
         if (!steps.isEmpty() && survey.partition().isPresent()) {
             survey = surveyWithoutPartition();
             steps = RepairPlan.of(survey, strayKeys, options.access());
+        }
+        Optional<String> heard = hearsay(survey, steps.stream().flatMap(step -> step.givenUp().stream()).toList());
+        if (heard.isPresent()) {
+            throw new ClusterUnhealthy(heard.get());
         }
         if (steps.isEmpty()) {
             screen.say("nothing is wrong with the slots");
@@ -133,7 +137,11 @@ final class FixCommand implements Callable<Integer> {
 
     /** Names a primary that does not answer this tool, but another node. It still has its keys, and may serve clients. */
     private static Optional<String> hearsay(Survey survey) {
-        return survey.owners().stream().filter(owner -> !owner.runs()).flatMap(owner -> survey.answering().stream()
+        return hearsay(survey, survey.owners());
+    }
+
+    private static Optional<String> hearsay(Survey survey, List<NodeReport> nodes) {
+        return nodes.stream().filter(owner -> !owner.runs()).flatMap(owner -> survey.answering().stream()
                 .filter(witness -> witness.known().stream().anyMatch(entry -> entry.id().equals(owner.id()) && entry.connected() && !entry.isFailing()))
                 .map(witness -> owner.address() + " does not answer this tool (" + owner.problem() + "), but " + witness.address()
                         + " hears it, so it keeps its slots; nothing was changed")).findFirst();

@@ -49,6 +49,7 @@ class HandOverAdviceTest extends WithOperator {
     private SlotSet moved = SlotSet.parse("1-3");
     private Site site;
     private Clients clients;
+    private Operator operator;
     private SimulatedServer source;
     private SimulatedServer target;
 
@@ -91,6 +92,25 @@ class HandOverAdviceTest extends WithOperator {
     void machinesAreLostWhileTheSourceIsDrained() throws IOException {
         moved = SlotSet.parse("0-5460");
         machinesAreLostForGood();
+    }
+
+    /** The other nodes still take the slots for those of the source, whose whole shard is lost. */
+    @Simulated
+    void onlyTheReplicaOfTheLostTargetKnowsItsClaim() throws IOException {
+        // so many that the plan of fix gives the last of them to the third primary
+        moved = SlotSet.parse("1-100");
+        moveUntilTheGrant(Setting.PROMISE_ON_DISK, 3, 1);
+        SimulatedServer replica = site.shards().get(1).getLast();
+        until(() -> target.view().isMine(FIRST));
+        beHeardOnlyBy(target, replica);
+        until(() -> replica.view().isOfMyShard(FIRST));
+        Loss.SOURCE_AND_PRIMARY_OF_TARGET.machines.forEach(machine -> site.lose(site.servers().get(machine), true));
+        SimulatedServer third = site.shards().getLast().getFirst();
+        assertThat(third.view().owner(FIRST)).isSameAs(third.view().owner(0));
+        Pause.ms(4L * NODE_TIMEOUT_MS);
+
+        operator.follow("Run granary fix " + third.address() + " --fix-with-unreachable-primaries");
+        repairAndRequire(moved);
     }
 
     @Simulated
@@ -160,6 +180,7 @@ class HandOverAdviceTest extends WithOperator {
         site = formed(setting, shards, replicas);
         source = site.shards().getFirst().getFirst();
         target = site.shards().get(1).getFirst();
+        operator = operator(site);
         clients = new Clients(site);
         clients.fill();
         clients.moving(moved);
@@ -177,7 +198,6 @@ class HandOverAdviceTest extends WithOperator {
     /** @param kept the slots that must have all their writes, even if a command has named a loss */
     private void repairAndRequire(SlotSet kept) throws IOException {
         Pause.ms(4L * NODE_TIMEOUT_MS);
-        Operator operator = operator(site);
         repair(site, clients, operator);
         clients.requireWrites(operator.givenUp().minus(kept));
     }
