@@ -142,8 +142,11 @@ class HandOverAdviceTest extends WithOperator {
         List.of(target, successor).forEach(server -> site.cut(server, sibling));
         site.pause(sibling);
         until(() -> !successor.view().owner(FIRST).id().equals(source.view().myself().id()));
+        // the kill of a busy node may take longer than an election
+        Site.call(successor.port(), "CONFIG", "SET", "cluster-replica-no-failover", "yes");
         site.lose(target, true);
         successor.disk().syncMs(SYNC_MS);
+        Site.call(successor.port(), "CONFIG", "SET", "cluster-replica-no-failover", "no");
         until(() -> successor.view().isMine(FIRST));
         beHeardOnlyBy(successor, source);
         successor.host().healTowards(source.host());

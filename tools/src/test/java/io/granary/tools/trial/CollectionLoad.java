@@ -2,6 +2,7 @@ package io.granary.tools.trial;
 
 import io.granary.node.kit.ClusterConnection;
 import io.granary.resp.Frame.ErrorFrame;
+import io.granary.slots.tier.Tier;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import java.io.IOException;
@@ -21,6 +22,8 @@ final class CollectionLoad implements AutoCloseable {
 
     private static final int REPLY_TIMEOUT_MS = 2000;
     private static final long RETRY_NANOS = 5_000_000;
+    /** Clients without a pause take both cores from nodes that start, so only soak has them. */
+    private static final long PACE_NANOS = Tier.size(2_000_000, 0);
     private static final int JOIN_MS = 20_000;
 
     /** What a node may answer while a shard changes its primary or a slot its owner. */
@@ -78,6 +81,7 @@ final class CollectionLoad implements AutoCloseable {
                 while (!send(client, request) && !ended) {
                     LockSupport.parkNanos(RETRY_NANOS);
                 }
+                LockSupport.parkNanos(PACE_NANOS);
             }
         }
     }
