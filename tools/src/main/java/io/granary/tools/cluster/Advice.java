@@ -55,7 +55,8 @@ final class Advice {
         return switch (problem.known()) {
             case NO_MAJORITY, SHARD_FAILED, UNCONFIRMED_SLOTS, NO_ELECTION -> forMajority().orElse(problem.advice());
             case NO_LEASE -> forMajority().or(() -> starting(involved)).orElse(problem.advice());
-            case AWAITS_REPLICA, HAND_OVER_OPEN, ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART -> causedBy(node, involved).orElse(problem.advice());
+            case HAND_OVER_OPEN -> causedBy(node, involved).or(this::awaited).orElse(problem.advice());
+            case AWAITS_REPLICA, ADDRESS_TAKEN, ARRIVING, SHARED_STATE_APART -> causedBy(node, involved).orElse(problem.advice());
             case REPLICA_LINK -> causedBy(node, survey.find(node.self().primaryId()).stream().toList()).orElse(problem.advice());
             case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).orElse(problem.advice());
             case TOO_FEW_REPLICAS -> moreReplicas(node, problem);

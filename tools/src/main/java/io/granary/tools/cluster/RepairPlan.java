@@ -108,6 +108,9 @@ public final class RepairPlan {
             if (!free.isEmpty() && (lost.isEmpty() || load.get(primary) == 0)) {
                 grouped.put(new RepairStep.Cover(NO_SLOTS, primary), free);
                 load.merge(primary, free.size(), Integer::sum);
+            } else if (!slots.isEmpty() && load.get(primary) == 0 && load.size() > 1) {
+                // a source that has granted its last slots becomes a replica when the hand-over ends
+                load.remove(primary);
             }
         }
         if (!undecided.isEmpty() && !lost.isEmpty()) {
