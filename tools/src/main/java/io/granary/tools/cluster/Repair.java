@@ -145,6 +145,9 @@ public final class Repair {
             return;
         }
         NodeReport now = NodeReport.of(owner.address(), links.access());
+        if (now.reachable() && !now.isPrimary()) {
+            throw new IOException(owner.address() + " is a replica now, and gets no slots; run granary fix again");
+        }
         SlotSet others = SlotSet.EMPTY;
         for (NodeEntry entry : now.known()) {
             others = others.plus(SlotSet.of(entry.slots()).and(slots));
