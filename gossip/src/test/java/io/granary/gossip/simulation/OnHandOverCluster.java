@@ -123,6 +123,19 @@ abstract class OnHandOverCluster {
         target.kill(false);
     }
 
+    /** The sibling stays paused. */
+    void killTheTargetWhenOnlyItsSuccessorKnowsItsClaim() {
+        successor = replicasOf(target).getFirst();
+        sibling = replicasOf(target).getLast();
+        moveUntilTheTargetClaims();
+        beHeardOnlyBy(target, successor);
+        simulation.network().partition(List.of(successor), promise.shardOf(source));
+        simulation.network().partition(List.of(successor), List.of(sibling));
+        sibling.pause();
+        await(() -> knowsOwner(successor, MOVED, target));
+        target.kill(false);
+    }
+
     void killTheTargetWhenOnlyTheSiblingKnowsItsClaim() {
         successor = replicasOf(target).getFirst();
         sibling = replicasOf(target).getLast();

@@ -203,15 +203,7 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
         // otherwise the source takes the slot back in the epoch of the third primary, and gets a greater one by the collision
         simulation.ask(target, new OperatorRequest.BumpEpoch());
         simulation.run(100);
-        successor = replicasOf(target).getFirst();
-        sibling = replicasOf(target).getLast();
-        moveUntilTheTargetClaims();
-        beHeardOnlyBy(target, successor);
-        simulation.network().partition(List.of(successor), promise.shardOf(source));
-        simulation.network().partition(List.of(successor), List.of(sibling));
-        sibling.pause();
-        await(() -> knowsOwner(successor, MOVED, target));
-        target.kill(false);
+        killTheTargetWhenOnlyItsSuccessorKnowsItsClaim();
         killUnheardAfterItHasWonTheSlot(successor);
         sibling.resume();
 

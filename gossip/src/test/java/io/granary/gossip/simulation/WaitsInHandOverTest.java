@@ -36,15 +36,7 @@ final class WaitsInHandOverTest extends OnHandOverCluster {
     @ParameterizedTest
     @EnumSource
     void aSourceWaitsForASuccessorOfTheTargetThatOnlyItHasHeard(Remedy remedy) {
-        successor = replicasOf(target).getFirst();
-        sibling = replicasOf(target).getLast();
-        moveUntilTheTargetClaims();
-        beHeardOnlyBy(target, successor);
-        simulation.network().partition(List.of(successor), promise.shardOf(source));
-        simulation.network().partition(List.of(successor), List.of(sibling));
-        sibling.pause();
-        await(() -> knowsOwner(successor, MOVED, target));
-        target.kill(false);
+        killTheTargetWhenOnlyItsSuccessorKnowsItsClaim();
         await(() -> successor.view().isMine(MOVED));
         simulation.network().heal();
         beHeardOnlyBy(successor, source);

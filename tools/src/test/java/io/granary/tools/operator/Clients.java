@@ -32,6 +32,7 @@ final class Clients {
     private final List<Write> writes = new CopyOnWriteArrayList<>();
     private int numbers;
     private SlotSet moving = SlotSet.EMPTY;
+    private List<SimulatedServer> target = List.of();
 
     /** @param everywhere whether all nodes of its shard have had the key on their disks */
     private record Write(String key, int slot, boolean standalone, boolean everywhere) {}
@@ -90,9 +91,10 @@ final class Clients {
         }
     }
 
-    /** These slots change their shard. They get attempts of their own, because they may fare worse than the other slots of their owner. */
-    void moving(SlotSet slots) {
+    /** These slots move to that shard. They get attempts of their own, because they may fare worse than the other slots of their owner. */
+    void moving(SlotSet slots, List<SimulatedServer> shard) {
         moving = slots;
+        target = shard;
     }
 
     /** @param lasting whether the writes must survive */
@@ -134,7 +136,7 @@ final class Clients {
         }
     }
 
-    static SlotSet ownSlots(SimulatedServer server) throws IOException {
+    private static SlotSet ownSlots(SimulatedServer server) throws IOException {
         return SlotSet.of(NodeEntry.parseAll(Site.call(server.port(), "CLUSTER", "NODES").text()).stream()
                 .filter(NodeEntry::myself).findFirst().orElseThrow().slots());
     }
@@ -169,8 +171,7 @@ final class Clients {
         for (SimulatedServer server : site.answering()) {
             SlotSet slots = ownSlots(server);
             for (Write write : writes) {
-                boolean excused = givenUp.contains(write.slot)
-                        && (!write.everywhere || moving.contains(write.slot) || firstShardOf(write.slot).stream().allMatch(site::isLost));
+                boolean excused = givenUp.contains(write.slot) && (!write.everywhere || hasLostAShard(write.slot));
                 if (slots.contains(write.slot) && !excused
                         && Site.call(write.standalone ? site.standalonePort(server) : server.port(), "GET", write.key) instanceof Frame.Null) {
                     missing.add(write);
@@ -178,6 +179,10 @@ final class Clients {
             }
         }
         assertThat(missing).as("acknowledged writes that are gone; the commands have named a loss for the slots %s", givenUp.ranges()).isEmpty();
+    }
+
+    private boolean hasLostAShard(int slot) {
+        return firstShardOf(slot).stream().allMatch(site::isLost) || moving.contains(slot) && target.stream().allMatch(site::isLost);
     }
 
     private List<SimulatedServer> firstShardOf(int slot) {

@@ -186,7 +186,7 @@ class HandOverAdviceTest extends WithOperator {
         operator = operator(site);
         clients = new Clients(site);
         clients.fill();
-        clients.moving(moved);
+        clients.moving(moved, site.shards().get(1));
         clients.work(true);
         List.of(source, target).forEach(server -> server.disk().syncMs(SYNC_MS));
         Site.call(source.port(), "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", moved.next(0), moved.ranges().getLast().last(),
