@@ -19,7 +19,9 @@ public enum FeatureLevel {
     /** Version 0.2.0. */
     RELEASE_5(17),
     /** Version 0.3.0. */
-    RELEASE_6(18);
+    RELEASE_6(18),
+    /** Version 0.4.0. */
+    RELEASE_7(19);
 
     private static final FeatureLevel[] ALL = values();
 
