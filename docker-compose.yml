@@ -15,6 +15,7 @@
 #
 # No acknowledged write is lost, and every read is current (docs/operating/promises.md):
 #   GRANARY_PROMISE=on docker compose up -d
+# A new cluster then also gets the append-only file.
 # GRANARY_WRITE_QUORUM and GRANARY_LINEARIZABLE_READS set single directives instead.
 
 x-health: &health
@@ -45,6 +46,9 @@ x-node: &node
     - "5000"
     - --shutdown-on-sigterm
     - failover
+    # The containers have different addresses, but fail together.
+    - --machine-name
+    - docker-host
     - --maxmemory
     - 192mb
     - --cluster-write-quorum
