@@ -34,7 +34,7 @@ record Copies(
                         keyspace, clients.scripting().functions(), node::allocator, storage.memoryGuard()::policy, clock, base.faults(),
                         Observability.demand(node::observability), storage.sourceVersion(), configuration),
                 base.surroundings().disk(), log, configuration, () -> node.observability().changes(), storage::replicationPoint);
-        ObsoleteFiles obsoleteFiles = new ObsoleteFiles(log);
+        ObsoleteFiles obsoleteFiles = new ObsoleteFiles(log, base.threads());
         HistoryIds ids = new HistoryIds(base.names(), () -> {
             ClusterView view = peers.view();
             return view == null ? null : view.myself();
@@ -44,7 +44,7 @@ record Copies(
                 base.faults(), configuration);
         AppendOnlyFile appendOnlyFile = new AppendOnlyFile(
                 base.surroundings().disk(), persistence, replication, keyspace, condition, node::gate, ids, clock, log,
-                configuration);
+                configuration, base.threads());
         if (base.clustered()) {
             obsoleteFiles.add(persistence.loading());
             obsoleteFiles.add(appendOnlyFile);

@@ -3,6 +3,7 @@ package io.granary.node;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
 import io.granary.node.fault.Faults;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.info.NodeFacts;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.Transport;
@@ -44,9 +45,14 @@ record Foundation(
                 names.get(), names.get(), clock.unixMs(), ProcessHandle.current().pid(), "granary-server",
                 configuration.file() == null ? "" : configuration.file().toString(), configuration.flag("cluster-enabled").value(),
                 transport.word());
+        Faults faults = new Faults(log, clock, shutdown, halt);
         return new Foundation(
-                configuration, surroundings, log, shutdown, sharing, condition, new Faults(log, clock, shutdown, halt),
-                new NodeTls(configuration, clock, log), names, transport, facts, random);
+                configuration, surroundings, log, shutdown, sharing, condition, faults,
+                new NodeTls(configuration, clock, log, faults.threads()), names, transport, facts, random);
+    }
+
+    NodeThreads threads() {
+        return faults.threads();
     }
 
     Clock clock() {

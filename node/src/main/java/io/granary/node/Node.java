@@ -116,10 +116,10 @@ public final class Node implements Server {
         Dispatchers dispatchers = new Dispatchers(services, blocked, clients.scripting().suspendable());
         clusterReplication = new ClusterReplication(
                 copies.replication(), copies.replicas(), copies.appendOnlyFile()::inspect, copies.obsoleteFiles(), condition,
-                storage.pauseBarrier(), peers.changes(), services.lease(), base.clock());
+                storage.pauseBarrier(), peers.changes(), services.lease(), base.clock(), base.threads());
         loops = new EventLoops(
                 configuration.number("io-threads").intValue(), standalonePorts(), base.transport(), dispatchers, base.clock(),
-                base.random()::split);
+                base.random()::split, base.threads());
 
         List<StandaloneEntrance> entrances = eachStandaloneServer(server -> new StandaloneEntrance(
                 server, standalone, sessions.get(server), loops, peers.nodes(), commands.table(), base.clock(), base.names(), configuration));
@@ -131,7 +131,7 @@ public final class Node implements Server {
         housekeeping = new Housekeeping(parts, observability.rates(), loops, services.replicaExpiries(), blocked);
         tasks = new RegularTasks(parts, loops);
         listener = new ClientListener(loops, clients.registry(), entrances, base.tls(), base.clock(), log, configuration);
-        metricsPort = new MetricsPort(metricsRoutes(standalone), log, configuration);
+        metricsPort = new MetricsPort(metricsRoutes(standalone), log, configuration, base.threads());
     }
 
     private static <T> List<T> eachStandaloneServer(IntFunction<T> part) {
@@ -337,6 +337,7 @@ public final class Node implements Server {
 
     @Override
     public void stop() {
+        base.faults().closing();
         // an event loop ends only after the script that runs on it
         clients.busyScripts().end(true);
         listener.close();

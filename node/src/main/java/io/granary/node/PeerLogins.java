@@ -138,7 +138,7 @@ final class PeerLogins implements ProblemSource {
         for (Peer peer : present.values()) {
             if (due.contains(peer.address()) && running.add(peer.address())) {
                 due.remove(peer.address());
-                Thread.ofVirtual().name("peer-logins").start(() -> tryLogin(peer));
+                base.threads().startVirtual("peer-logins", () -> tryLogin(peer));
             }
         }
     }

@@ -48,7 +48,7 @@ final class Peers {
         cluster = new Cluster(
                 configuration, keyspace, storage.propagation(), changes, durable, files, surroundings.disk(), base.random().split(), clock,
                 fault -> base.faults().fatal("the cluster's state machine", fault), base.shutdown()::isRequested,
-                clients.channels().own(), base.tls(), protection, surroundings.network(), log);
+                clients.channels().own(), base.tls(), protection, surroundings.network(), log, base.threads());
         source = new SourceAddress(configuration);
         source.watch(log);
         nodes = new NodeConnector(loops, source, surroundings.network(), base.tls(), configuration);

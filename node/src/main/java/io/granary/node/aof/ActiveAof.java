@@ -2,6 +2,7 @@ package io.granary.node.aof;
 
 import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.system.Clock;
@@ -36,7 +37,7 @@ final class ActiveAof implements LogWriter.Listener, AutoCloseable {
     /** @param ids random names for histories, 40 hexadecimal digits each */
     ActiveAof(
             AofFolder folder, AofState state, ReplicationLog history, AofSettings settings, NodeCondition condition,
-            ReplyGate gate, Supplier<String> ids, Clock clock, NodeLog log, Events events) {
+            ReplyGate gate, Supplier<String> ids, Clock clock, NodeLog log, Events events, NodeThreads threads) {
         this.folder = folder;
         this.state = state;
         this.history = history;
@@ -44,7 +45,7 @@ final class ActiveAof implements LogWriter.Listener, AutoCloseable {
         this.gate = gate;
         this.ids = ids;
         this.events = events;
-        writer = new LogWriter(history, settings, state::end, gate::waits, clock, log, this);
+        writer = new LogWriter(history, settings, state::end, gate::waits, clock, log, this, threads);
         state.writtenBy(writer);
         history.recorded(true);
         writer.start();

@@ -5,6 +5,7 @@ import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
 import io.granary.node.dispatch.StreamFollower;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.FileClient;
 import io.granary.node.process.StartFailure;
@@ -21,7 +22,6 @@ import io.granary.persistence.disk.DiskReason;
 import io.granary.slots.keyspace.Keyspace;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -55,8 +55,8 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
     private final RewriteSchedule schedule;
     private final AofStart start;
     private final AofRewrites rewrites;
-    private final ExecutorService files =
-            Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("aof-files").factory());
+    private final NodeThreads threads;
+    private final ExecutorService files;
 
     /** The open files; null if there are none. Changed by one thread at a time, which follows the state. */
     private volatile @Nullable ActiveAof active;
@@ -86,12 +86,14 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
      */
     public AppendOnlyFile(
             Disk disk, Persistence persistence, Replication replication, Keyspace keyspace, NodeCondition condition,
-            Supplier<ReplyGate> gate, Supplier<String> ids, Clock clock, NodeLog log, Configuration configuration) {
+            Supplier<ReplyGate> gate, Supplier<String> ids, Clock clock, NodeLog log, Configuration configuration, NodeThreads threads) {
         this.condition = condition;
         this.gate = gate;
         this.ids = ids;
         this.clock = clock;
         this.log = log;
+        this.threads = threads;
+        files = threads.vital().serial("aof-files");
         snapshots = persistence.snapshots();
         settings = new AofSettings(configuration, snapshots::running);
         schedule = new RewriteSchedule(settings, snapshots::slotsArrive, clock, log);
@@ -195,7 +197,7 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
 
     private ActiveAof open(AofFolder folder) {
         ActiveAof aof = new ActiveAof(
-                folder, state, history, settings, condition, gate.get(), ids, clock, log, events);
+                folder, state, history, settings, condition, gate.get(), ids, clock, log, events, threads);
         active = aof;
         opened = true;
         return aof;

@@ -1,11 +1,11 @@
 package io.granary.node.aof;
 
 import io.granary.node.aof.AofSettings.Sync;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Clock;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -24,8 +24,7 @@ final class FileSync implements AutoCloseable {
     private final NodeLog log;
     private final Runnable onSynced;
     private final Runnable onChange;
-    private final ExecutorService thread =
-            Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("aof-sync").factory());
+    private final ExecutorService thread;
 
     private final AtomicLong delays = new AtomicLong();
     private volatile boolean running;
@@ -40,12 +39,13 @@ final class FileSync implements AutoCloseable {
      * @param onSynced called when an fsync on the separate thread has succeeded
      * @param onChange called when the writing thread may have to act, because an fsync has failed or writes have waited for it
      */
-    FileSync(AofSettings settings, Clock clock, NodeLog log, Runnable onSynced, Runnable onChange) {
+    FileSync(AofSettings settings, Clock clock, NodeLog log, Runnable onSynced, Runnable onChange, NodeThreads threads) {
         this.settings = settings;
         this.clock = clock;
         this.log = log;
         this.onSynced = onSynced;
         this.onChange = onChange;
+        thread = threads.vital().serial("aof-sync");
     }
 
     // ---- from any thread ----

@@ -1,6 +1,7 @@
 package io.granary.node.aof;
 
 import io.granary.node.aof.AofSettings.Sync;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.replication.ReplicationLog;
@@ -89,7 +90,7 @@ final class LogWriter implements AutoCloseable {
      */
     LogWriter(
             ReplicationLog log, AofSettings settings, LongSupplier end, LongSupplier waits, Clock clock, NodeLog nodeLog,
-            Listener listener) {
+            Listener listener, NodeThreads threads) {
         this.log = log;
         this.end = end;
         this.waits = waits;
@@ -99,8 +100,8 @@ final class LogWriter implements AutoCloseable {
         this.listener = listener;
         failure = new WriteFailure(clock, nodeLog);
         group = new GroupCommit(clock.nanos());
-        syncs = new FileSync(settings, clock, nodeLog, listener::progressed, this::unpark);
-        thread = ThreadPriority.PROMPT.factory(Thread.ofPlatform().daemon().name("aof")).newThread(this::run);
+        syncs = new FileSync(settings, clock, nodeLog, listener::progressed, this::unpark, threads);
+        thread = threads.vital().with(ThreadPriority.PROMPT).unstarted("aof", this::run);
     }
 
     void start() {

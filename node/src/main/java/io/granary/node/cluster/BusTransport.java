@@ -12,14 +12,13 @@ import io.netty.channel.socket.ServerSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.concurrent.ThreadFactory;
 
 /** The thread and the sockets of the bus: epoll where it is available, else Java NIO. */
 record BusTransport(
         EventLoopGroup group, Class<? extends ServerSocketChannel> server, Class<? extends SocketChannel> socket) {
 
-    static BusTransport best() {
-        DefaultThreadFactory threads = new DefaultThreadFactory("bus", true);
+    static BusTransport best(ThreadFactory threads) {
         if (NioEventLoops.NETTY_4_1 || !Epoll.isAvailable()) {
             return new BusTransport(NioEventLoops.of(1, threads), NioServerSocketChannel.class, NioSocketChannel.class);
         }

@@ -11,6 +11,7 @@ import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.network.PeerProtection;
@@ -91,13 +92,13 @@ public final class Cluster implements ClusterServices, AutoCloseable {
             NodeTls tls,
             PeerProtection protection,
             PeerNetwork network,
-            NodeLog log) {
+            NodeLog log, NodeThreads threads) {
         BooleanSetting clusterEnabled = configuration.flag("cluster-enabled");
         enabled = clusterEnabled.value();
         this.ending = ending;
         settings = new ClusterSettings(configuration);
         endpoints = new Endpoints(configuration);
-        setSlot = new SetSlotCommand(this, log);
+        setSlot = new SetSlotCommand(this, log, threads);
         scan = new ClusterScanCommand(this, random);
         sendLimit = configuration.number("cluster-link-sendbuf-limit");
         if (!enabled) {
@@ -111,11 +112,11 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         unfinished = new UnfinishedDeletions(disk, settings.nodesFile(), log);
         lostSlots = new LostSlots(
                 keyspace, this::view, units, changes, configuration.flag("lazyfree-lazy-server-del"),
-                unfinished, this::replicationOffset, durable, files, log);
+                unfinished, this::replicationOffset, durable, files, log, threads);
         loadedSlots = new LoadedSlots(keyspace, this, unfinished::contains, log);
         driver = new GossipDriver(
                 settings.gossip(), settings.nodesFile(), dataFiles(configuration), disk, random, clock,
-                new SourceAddress(configuration), network, tls, protection, lostSlots::drop, unfinished, broken, pubsub, log);
+                new SourceAddress(configuration), network, tls, protection, lostSlots::drop, unfinished, broken, pubsub, log, threads);
         events = driver.forwardEvents(configuration.flag("cluster-keyspace-events"), pubsub);
         settings.onChange(() -> driver.reconfigure(settings.gossip()));
         sendLimit.onChange(() -> driver.sendLimit(sendLimit.value()));

@@ -2,6 +2,7 @@ package io.granary.node.cluster;
 
 import io.granary.gossip.NodeId;
 import io.granary.node.config.BindAddresses.BindAddress;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.Complaints;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerNetwork;
@@ -89,6 +90,7 @@ final class ClusterBus {
     private final PeerProtection protection;
     private final Complaints complaints;
     private final NodeLog log;
+    private final NodeThreads threads;
     private final Map<Long, BusLink> links = new HashMap<>();
     private final Set<BusLink> unknown = new LinkedHashSet<>();
     private final Set<BusLink> unflushed = new LinkedHashSet<>();
@@ -99,8 +101,9 @@ final class ClusterBus {
     private final AtomicLong sendLimitExceeded = new AtomicLong();
 
     ClusterBus(Listener listener, SourceAddress source, PeerNetwork network, NodeTls tls, PeerProtection protection,
-            Complaints complaints, NodeLog log) {
-        this.transport = BusTransport.best();
+            Complaints complaints, NodeLog log, NodeThreads threads) {
+        this.threads = threads;
+        this.transport = BusTransport.best(threads.forEventLoops("bus"));
         this.thread = transport.group().next();
         thread.execute(ThreadPriority.PROMPT::take);
         this.listener = listener;
@@ -202,7 +205,7 @@ final class ClusterBus {
         if (address != null) {
             dial(link, new InetSocketAddress(address, port));
         } else {
-            Thread.ofVirtual().name("bus-lookup").start(() -> {
+            threads.startVirtual("bus-lookup", () -> {
                 InetSocketAddress found = new InetSocketAddress(host, port);
                 thread().execute(() -> dial(link, found));
             });

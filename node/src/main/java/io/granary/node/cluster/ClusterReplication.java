@@ -7,6 +7,7 @@ import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.OwnChanges;
 import io.granary.node.condition.PauseBarrier;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.replicas.Replicas;
@@ -16,7 +17,6 @@ import io.granary.node.system.Clock;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.FeatureLevel;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -57,13 +57,12 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     /** The node's file while it still has to be loaded. */
     private volatile Loading.FileFacts toLoad = Loading.FileFacts.NONE;
     /** Clients wait for the start of a pause and for a promotion, so this thread has a high priority. */
-    private final ExecutorService roles = Executors.newSingleThreadExecutor(
-            ThreadPriority.PROMPT.factory(Thread.ofPlatform().daemon().name("cluster-role")));
+    private final ExecutorService roles;
 
     /** @param files what is known of the node's files before they are loaded */
     public ClusterReplication(
             Replication replication, Replicas replicas, Supplier<Loading.FileFacts> files, ObsoleteFiles obsolete,
-            NodeCondition condition, PauseBarrier barrier, OwnChanges changes, WriteLease lease, Clock clock) {
+            NodeCondition condition, PauseBarrier barrier, OwnChanges changes, WriteLease lease, Clock clock, NodeThreads threads) {
         this.replication = replication;
         this.replicas = replicas;
         this.files = files;
@@ -73,6 +72,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         this.changes = changes;
         this.lease = lease;
         this.clock = clock;
+        roles = threads.vital().with(ThreadPriority.PROMPT).serial("cluster-role");
         // a partial sync continues the log of this node from its end, so the new primary has all of it
         replication.onAnswer(lease::settled);
     }

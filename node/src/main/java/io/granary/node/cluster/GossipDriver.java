@@ -14,6 +14,7 @@ import io.granary.gossip.machine.Gossip;
 import io.granary.gossip.wire.BusEncoder;
 import io.granary.node.config.BindAddresses.BindAddress;
 import io.granary.node.config.BooleanSetting;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.Complaints;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerNetwork;
@@ -116,10 +117,10 @@ public final class GossipDriver {
             UnfinishedDeletions unfinished,
             Consumer<Throwable> broken,
             PubSub pubsub,
-            NodeLog log) {
+            NodeLog log, NodeThreads threads) {
         this.initialSettings = settings;
         this.nodeTimeoutMs = settings.nodeTimeoutMs();
-        this.store = new NodesFileStore(disk, nodesFile, data, unfinished, log);
+        this.store = new NodesFileStore(disk, nodesFile, data, unfinished, log, threads);
         this.unfinished = unfinished;
         this.random = random;
         this.clock = clock;
@@ -129,7 +130,7 @@ public final class GossipDriver {
         this.clockAnchorMs = clock.unixMs() - TimeUnit.NANOSECONDS.toMillis(clock.nanos());
         this.complaints = new Complaints("Dropped %d more messages of the cluster bus that made no sense", log, clock);
         this.links = new LinkEvents(this, pubsub, clock, complaints, log);
-        this.bus = new ClusterBus(links, source, network, tls, protection, complaints, log);
+        this.bus = new ClusterBus(links, source, network, tls, protection, complaints, log, threads);
         // a source that restarts with its grant may take the slots back, so it keeps their keys until the end of the grant is on disk
         this.shown = new PublishedView(slots -> store.afterSaves(() -> dropKeys.accept(slots)), this::later, clock);
         pubsub.relay(new BusMessages(bus, complaints, () -> machine, this::view));

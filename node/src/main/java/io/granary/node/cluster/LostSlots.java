@@ -7,6 +7,7 @@ import io.granary.node.changes.UnitLog;
 import io.granary.node.condition.OwnChanges;
 import io.granary.node.config.BooleanSetting;
 import io.granary.node.dispatch.SlotTrim;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
@@ -18,7 +19,6 @@ import io.granary.slots.keyspace.StripeLock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
@@ -49,8 +49,7 @@ public final class LostSlots implements AutoCloseable {
     /** Whether the worker has yet to run {@link SavedDeletions#check}. */
     private final AtomicBoolean checking = new AtomicBoolean();
     private final NodeLog log;
-    private final ExecutorService worker =
-            Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("lost-slots").factory());
+    private final ExecutorService worker;
     private final LongAdder deleted = new LongAdder();
     private volatile boolean closed;
     /** Guarded by this, as the next field. */
@@ -67,7 +66,8 @@ public final class LostSlots implements AutoCloseable {
      */
     LostSlots(
             Keyspace keyspace, Supplier<ClusterView> view, UnitLog units, OwnChanges changes, BooleanSetting lazily,
-            UnfinishedDeletions unfinished, LongSupplier offset, LongPredicate durable, Supplier<BooleanSupplier> files, NodeLog log) {
+            UnfinishedDeletions unfinished, LongSupplier offset, LongPredicate durable, Supplier<BooleanSupplier> files, NodeLog log,
+            NodeThreads threads) {
         this.keyspace = keyspace;
         this.view = view;
         this.units = units;
@@ -75,6 +75,7 @@ public final class LostSlots implements AutoCloseable {
         this.unfinished = unfinished;
         this.offset = offset;
         this.durable = durable;
+        worker = threads.vital().serial("lost-slots");
         this.saved = new SavedDeletions(keyspace, unfinished, files);
         this.removals = new ImplicitDeletes(units, lazily);
         this.log = log;

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.Output;
 import io.granary.gossip.machine.Gossip;
 import io.granary.gossip.nodesfile.NodesFile;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.persistence.disk.AtomicFile;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -52,8 +52,7 @@ final class NodesFileStore {
     private final List<Path> data;
     private final UnfinishedDeletions unfinished;
     private final NodeLog log;
-    private final ExecutorService writer = Executors.newSingleThreadExecutor(
-            ThreadPriority.PROMPT.factory(Thread.ofPlatform().daemon().name("nodes-file")));
+    private final ExecutorService writer;
     private final AtomicReference<Waiting> waiting = new AtomicReference<>();
     private @Nullable Closeable lock;
     /** Whether the last save that needed an fsync has failed, or the copy after it. Used only by the writer thread. */
@@ -66,8 +65,9 @@ final class NodesFileStore {
      * @param data files of which at least one exists if the node has ever had keys
      * @param unfinished saved before the nodes file
      */
-    NodesFileStore(Disk disk, Path path, List<Path> data, UnfinishedDeletions unfinished, NodeLog log) {
+    NodesFileStore(Disk disk, Path path, List<Path> data, UnfinishedDeletions unfinished, NodeLog log, NodeThreads threads) {
         this.disk = disk;
+        writer = threads.vital().with(ThreadPriority.PROMPT).serial("nodes-file");
         this.data = List.copyOf(data);
         this.file = new AtomicFile(disk, path);
         this.unfinished = unfinished;

@@ -11,6 +11,7 @@ import io.granary.gossip.Output;
 import io.granary.node.client.BlockedClient;
 import io.granary.node.client.BlockedCommand;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
@@ -30,7 +31,6 @@ import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -56,22 +56,19 @@ final class SetSlotCommand implements AutoCloseable {
             Errors.err("The slots of a site of a pair do not move key by key. Use 'granary reshard' or CLUSTER MIGRATESLOTS");
     private static final int WAITING_MAX = 1024;
     private static final long VIEW_MS_MAX = 1000;
-    private static final long THREAD_KEPT_S = 10;
 
     private final ClusterServices services;
     private final OperatorReplies replies;
     private final NodeLog log;
-    private final ThreadPoolExecutor worker = new ThreadPoolExecutor(
-            1, 1, THREAD_KEPT_S, TimeUnit.SECONDS, new ArrayBlockingQueue<>(WAITING_MAX),
-            Thread.ofPlatform().daemon().name("setslot").factory());
+    private final ThreadPoolExecutor worker;
 
     private volatile IntPredicate onItsWay = _ -> false;
 
-    SetSlotCommand(ClusterServices services, NodeLog log) {
+    SetSlotCommand(ClusterServices services, NodeLog log, NodeThreads threads) {
         this.services = services;
+        worker = threads.vital().pool("setslot", 1, new ArrayBlockingQueue<>(WAITING_MAX));
         this.replies = new OperatorReplies(services);
         this.log = log;
-        worker.allowCoreThreadTimeOut(true);
     }
 
     /**

@@ -7,6 +7,7 @@ import io.granary.node.system.Version;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -34,6 +35,7 @@ public final class Faults {
     private final LongAdder count = new LongAdder();
     private final AtomicLong quietUntilNanos;
     private volatile long lastMs;
+    private volatile boolean closing;
     private final AtomicBoolean ended = new AtomicBoolean();
 
     /**
@@ -47,6 +49,16 @@ public final class Faults {
         this.shutdown = shutdown;
         this.halt = halt;
         quietUntilNanos = new AtomicLong(clock.nanos());
+    }
+
+    /** Makes threads that report here. */
+    public NodeThreads threads() {
+        return new NodeThreads(this, false, null);
+    }
+
+    /** Notes that the node closes its parts. From now on it is no fault if an executor refuses a task. */
+    public void closing() {
+        closing = true;
     }
 
     /** How many there were. */
@@ -89,6 +101,18 @@ public final class Faults {
     /** Reports a fault after which data in memory may be wrong, and ends the node. */
     public void fatal(String where, Throwable fault) {
         report(where, fault, true);
+    }
+
+    /** Reports an exception that has ended a thread or one of its tasks. */
+    void inThread(String name, Throwable fault, boolean fatal) {
+        if (closing && fault instanceof RejectedExecutionException) {
+            return;
+        }
+        if (fatal) {
+            fatal("the thread " + name, fault);
+        } else {
+            report("the thread " + name, fault);
+        }
     }
 
     private void report(String where, Throwable fault, boolean fatal) {

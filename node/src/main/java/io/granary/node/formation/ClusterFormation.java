@@ -80,7 +80,7 @@ public final class ClusterFormation implements AutoCloseable {
         mayTakeOver = () -> !configuration.flag("cluster-replica-no-failover").value()
                 && configuration.text("cluster-preferred-zone").value().isEmpty();
         announcedIp = configuration.text("cluster-announce-ip");
-        seeds = new SeedSurvey(settings.seeds(), nodes, clock);
+        seeds = new SeedSurvey(settings.seeds(), nodes, clock, faults.threads());
         underWay = cluster.enabled() && !settings.seeds().isEmpty();
     }
 
@@ -91,7 +91,7 @@ public final class ClusterFormation implements AutoCloseable {
      */
     public void start(BooleanSupplier inSync) {
         if (underWay) {
-            thread = Thread.ofPlatform().daemon().name("cluster-formation").start(() -> run(inSync));
+            thread = faults.threads().start("cluster-formation", () -> run(inSync));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.granary.node.formation;
 
 import io.granary.node.config.SeedNodes.Seed;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.formation.SeedReport.Silent;
 import io.granary.node.formation.SeedReport.Told;
 import io.granary.node.network.NodeConnector;
@@ -12,11 +13,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -38,13 +40,13 @@ final class SeedSurvey implements AutoCloseable {
     private final List<Future<SeedReport>> asked = new ArrayList<>();
     /** The addresses to which the names of the seeds were resolved last. */
     private final Map<Seed, Set<InetAddress>> found = new ConcurrentHashMap<>();
-    private final ExecutorService askers = Executors.newCachedThreadPool(
-            Thread.ofPlatform().daemon().name("cluster-seed-", 0).factory());
+    private final ExecutorService askers;
 
-    SeedSurvey(List<Seed> seeds, NodeConnector nodes, Clock clock) {
+    SeedSurvey(List<Seed> seeds, NodeConnector nodes, Clock clock, NodeThreads threads) {
         this.seeds = seeds;
         this.nodes = nodes;
         this.clock = clock;
+        askers = threads.pool("cluster-seed-", Math.max(1, seeds.size()), new LinkedBlockingQueue<>());
         seeds.forEach(_ -> asked.add(null));
     }
 
@@ -56,7 +58,7 @@ final class SeedSurvey implements AutoCloseable {
             Seed seed = seeds.get(i);
             boolean free = asked.get(i) == null || asked.get(i).isDone();
             if (free) {
-                asked.set(i, askers.submit(() -> report(seed, deadline)));
+                asked.set(i, CompletableFuture.supplyAsync(() -> report(seed, deadline), askers));
             }
             current.add(free ? asked.get(i) : null);
         }

@@ -6,6 +6,7 @@ import io.granary.node.config.BindAddresses;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.TextSetting;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.process.RefusedAddress;
 import io.granary.node.process.StartFailure;
@@ -19,7 +20,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpServerCodec;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,15 +39,17 @@ public final class MetricsPort implements AutoCloseable {
     private final TextSetting bind;
     private final MetricsRoutes routes;
     private final NodeLog log;
+    private final NodeThreads threads;
     private final List<Channel> listening = new ArrayList<>();
     private @Nullable EventLoopGroup group;
     private boolean started;
     /** The number of connections. Only the thread of the group changes it. */
     private int connections;
 
-    public MetricsPort(MetricsRoutes routes, NodeLog log, Configuration configuration) {
+    public MetricsPort(MetricsRoutes routes, NodeLog log, Configuration configuration, NodeThreads threads) {
         this.routes = routes;
         this.log = log;
+        this.threads = threads;
         port = configuration.number("metrics-port");
         bind = configuration.text("metrics-bind");
         port.onChange(this::listenAnew);
@@ -86,7 +88,7 @@ public final class MetricsPort implements AutoCloseable {
             return;
         }
         connections = 0;
-        group = NioEventLoops.of(1, new DefaultThreadFactory("metrics", true));
+        group = NioEventLoops.of(1, threads.forEventLoops("metrics"));
         for (BindAddress address : BindAddresses.of(bind.value())) {
             InetSocketAddress wanted = new InetSocketAddress(address.socketHost(), number);
             ChannelFuture bound = bootstrap().bind(wanted).awaitUninterruptibly();

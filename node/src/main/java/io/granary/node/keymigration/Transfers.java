@@ -17,7 +17,6 @@ public final class Transfers implements AutoCloseable {
 
     private static final int AT_ONCE = 8;
     private static final int WAITING_MAX = 256;
-    private static final long THREAD_KEPT_S = 10;
     private static final long END_S = 30;
     /** The most heap that the names of waiting keys may take, in bytes. */
     private static final long KEY_BYTES_MAX = 32 * 1024 * 1024;
@@ -26,14 +25,12 @@ public final class Transfers implements AutoCloseable {
     private final TargetConnections connections;
     private final AtomicLong numbers = new AtomicLong();
     private final AtomicLong keyBytes = new AtomicLong();
-    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
-            AT_ONCE, AT_ONCE, THREAD_KEPT_S, TimeUnit.SECONDS, new ArrayBlockingQueue<>(WAITING_MAX),
-            Thread.ofPlatform().daemon().name("migrate-", 1).factory());
+    private final ThreadPoolExecutor threads;
 
     public Transfers(TransferServices services) {
         this.services = services;
+        threads = services.faults().threads().vital().pool("migrate-", AT_ONCE, new ArrayBlockingQueue<>(WAITING_MAX));
         connections = new TargetConnections(services.clock());
-        threads.allowCoreThreadTimeOut(true);
     }
 
     /** Whether a slot moves key by key. */

@@ -11,7 +11,6 @@ import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.LinuxSocket;
 import io.netty.channel.unix.UnixChannelOption;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -37,7 +36,7 @@ final class Acceptors implements AutoCloseable {
         this.loops = loops;
         this.backlog = backlog;
         own = loops.isSingle() && loops.transport() == Transport.EPOLL ? null
-                : loops.transport().eventLoops(1, new DefaultThreadFactory("accept", true));
+                : loops.transport().eventLoops(1, loops.threads().forEventLoops("accept"));
         if (own != null) {
             own.forEach(LongSleep::allow);
         }

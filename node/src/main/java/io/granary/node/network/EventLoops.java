@@ -6,6 +6,7 @@ import io.granary.node.client.ClientSession;
 import io.granary.node.client.LoopBuffers;
 import io.granary.node.dispatch.Dispatcher;
 import io.granary.node.dispatch.Dispatchers;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.node.metrics.SlotCounts;
 import io.granary.node.priority.ThreadPriority;
@@ -49,6 +50,7 @@ public final class EventLoops implements AutoCloseable {
 
     private final EventLoopGroup group;
     private final @Nullable EventLoopGroup standaloneGroup;
+    private final NodeThreads threads;
     /** One for each standalone server; empty if this node had no port for any when it started. */
     private final List<EventLoop> standalone = new ArrayList<>();
     private final Transport transport;
@@ -69,15 +71,16 @@ public final class EventLoops implements AutoCloseable {
      */
     public EventLoops(
             int count, int standaloneServers, Transport transport, Dispatchers dispatchers, Clock clock,
-            Supplier<RandomGenerator> randoms) {
+            Supplier<RandomGenerator> randoms, NodeThreads threads) {
         this.transport = transport;
         this.clock = clock;
+        this.threads = threads;
         allocator = new PooledByteBufAllocator(
                 true, 0, count, POOL_PAGE_BYTES, POOL_ORDER, 0, PooledByteBufAllocator.defaultNormalCacheSize(), true);
-        group = transport.eventLoops(count, new ClientThreads());
+        group = transport.eventLoops(count, new ClientThreads(threads));
         group.forEach(executor -> add(executor, dispatchers, randoms));
         choreLoop = group.next();
-        EventLoopGroup own = standaloneServers > 0 ? transport.eventLoops(standaloneServers, new ClientThreads()) : null;
+        EventLoopGroup own = standaloneServers > 0 ? transport.eventLoops(standaloneServers, new ClientThreads(threads)) : null;
         standaloneGroup = own;
         for (int i = 0; own != null && i < standaloneServers; i++) {
             EventLoop loop = own.next();
@@ -139,6 +142,10 @@ public final class EventLoops implements AutoCloseable {
 
     Transport transport() {
         return transport;
+    }
+
+    NodeThreads threads() {
+        return threads;
     }
 
     /** Where the buffers of connections come from. */

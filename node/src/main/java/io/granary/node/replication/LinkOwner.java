@@ -1,6 +1,7 @@
 package io.granary.node.replication;
 
 import io.granary.gossip.CountedReplicas;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.snapshot.LoadedRdb;
 import io.granary.node.snapshot.ShadowLoad;
 import java.lang.foreign.MemorySegment;
@@ -28,6 +29,8 @@ interface LinkOwner {
 
     /** Loads the snapshot of a full sync. */
     SnapshotIntake intake();
+
+    NodeThreads threads();
 
     /** Deletes this node's data. Returns false if the link is no longer the current one. Called by the loading thread. */
     boolean makeRoom(PrimaryLink link);

@@ -336,7 +336,7 @@ final class PrimaryLink extends ChannelInboundHandlerAdapter implements Snapshot
         transfer = begun;
         stage = Stage.TRANSFER;
         loading = true;
-        begun.start(owner.intake(), this);
+        begun.start(owner.intake(), this, owner.threads());
         receive(in);
     }
 

@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -52,8 +51,7 @@ public final class Replication implements AutoCloseable {
     private final NodeLog log;
     private final Faults faults;
     private final PrimarySettings settings;
-    private final ScheduledExecutorService executor =
-            Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().name("replication").factory());
+    private final ScheduledExecutorService executor;
     private final List<Runnable> onRoleChange = new CopyOnWriteArrayList<>();
     private volatile Runnable onFollow = () -> { };
     private volatile Consumer<Boolean> onAnswer = _ -> { };
@@ -81,6 +79,7 @@ public final class Replication implements AutoCloseable {
         this.condition = condition;
         this.connector = connector;
         this.ids = ids;
+        executor = faults.threads().vital().scheduler("replication");
         contact = new PrimaryContact(clock);
         this.clock = clock;
         this.log = log;
@@ -228,8 +227,6 @@ public final class Replication implements AutoCloseable {
             task.run();
         } catch (HeldLongException busy) {
             log.warning("A change of the role failed: " + busy);
-        } catch (RuntimeException | Error fault) {
-            faults.report("a change of the role", fault);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.granary.node.replication;
 
 import io.granary.gossip.CountedReplicas;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PrimaryConnector;
 import io.granary.node.snapshot.LoadedRdb;
@@ -318,6 +319,11 @@ final class ReplicationClient implements LinkOwner {
     @Override
     public SnapshotIntake intake() {
         return replication.intake();
+    }
+
+    @Override
+    public NodeThreads threads() {
+        return replication.faults().threads();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.granary.node.replication;
 
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.network.BytePipe;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.persistence.rdb.RdbReader;
@@ -64,9 +65,8 @@ final class SnapshotTransfer {
     }
 
     /** Starts the thread that loads. */
-    void start(SnapshotIntake intake, Outcome outcome) {
-        ThreadPriority.BACKGROUND.factory(Thread.ofPlatform().daemon().name("load-from-primary"))
-                .newThread(() -> load(intake, outcome)).start();
+    void start(SnapshotIntake intake, Outcome outcome, NodeThreads threads) {
+        threads.with(ThreadPriority.BACKGROUND).start("load-from-primary", () -> load(intake, outcome));
     }
 
     private void load(SnapshotIntake intake, Outcome outcome) {

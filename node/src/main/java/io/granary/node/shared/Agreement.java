@@ -63,7 +63,7 @@ public final class Agreement implements AutoCloseable {
     private final NodeLog log;
     private final Faults faults;
     private final Semaphore news = new Semaphore(0);
-    private final Thread thread = Thread.ofPlatform().daemon().name("shared-state").unstarted(this::run);
+    private final Thread thread;
     private volatile boolean loaded;
     private volatile boolean catchingUp;
     private volatile boolean closed;
@@ -76,6 +76,7 @@ public final class Agreement implements AutoCloseable {
         this.clock = clock;
         this.log = log;
         this.faults = faults;
+        thread = faults.threads().unstarted("shared-state", this::run);
         TravellingNames names = new TravellingNames(configuration, condition);
         this.users = new SharedUsers(sharing, users, name -> !configuration.text("aclfile").isEmpty()
                 || configuration.users().rules().containsKey(name) || Login.of(configuration).name().equals(name), names, log);
@@ -83,13 +84,13 @@ public final class Agreement implements AutoCloseable {
         libraries = new SharedLibraries(sharing, scripting.functions(), update, condition::replica);
         scripting.onChange(libraries);
         keys = new ClusterKeys(sharing, users, configuration);
-        nodes = new SharedNodes(sharing, cluster, connector, keys, clock, log, this::wake);
+        nodes = new SharedNodes(sharing, cluster, connector, keys, clock, log, this::wake, faults.threads());
         following = new SharedFollowing(sharing, nodes);
         indexes = new SharedIndexes(sharing, () -> !nodes.allHave(sharing.document()));
         view = cluster::view;
         travelling = new TravellingState(sharing, names, following, users, scripting.functions(), configuration, view);
         promise = new SharedPromise(sharing, nodes, configuration, view, log);
-        forPrimary = new FunctionsForPrimary(sharing, view, nodes);
+        forPrimary = new FunctionsForPrimary(sharing, view, nodes, faults.threads());
         this.condition = condition;
         arrival = new Arrival(sharing.state(), condition, clock, log);
         forming = new Forming(sharing.state(), view, clock);

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeView;
 import io.granary.node.client.BlockedClient;
 import io.granary.node.client.ClientSession;
 import io.granary.node.dispatch.WritesForPrimary;
+import io.granary.node.fault.NodeThreads;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
@@ -29,11 +30,13 @@ final class FunctionsForPrimary implements WritesForPrimary {
     private final Sharing sharing;
     private final Supplier<ClusterView> view;
     private final SharedNodes nodes;
+    private final NodeThreads threads;
 
-    FunctionsForPrimary(Sharing sharing, Supplier<ClusterView> view, SharedNodes nodes) {
+    FunctionsForPrimary(Sharing sharing, Supplier<ClusterView> view, SharedNodes nodes, NodeThreads threads) {
         this.sharing = sharing;
         this.view = view;
         this.nodes = nodes;
+        this.threads = threads;
     }
 
     @Override
@@ -49,7 +52,7 @@ final class FunctionsForPrimary implements WritesForPrimary {
         byte[][] arguments = new byte[request.count()][];
         Arrays.setAll(arguments, request::toBytes);
         BlockedClient client = session.suspension().block(TIMEOUT_MS, reply -> reply.error(UNKNOWN + "no reply in time"));
-        Thread.ofVirtual().name("functions-for-primary").start(() -> ask(primary, RequestEncoder.encode(arguments), client));
+        threads.startVirtual("functions-for-primary", () -> ask(primary, RequestEncoder.encode(arguments), client));
         return true;
     }
 

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.cluster.Cluster;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
@@ -47,6 +48,7 @@ final class SharedNodes {
     private final Clock clock;
     private final NodeLog log;
     private final Runnable wake;
+    private final NodeThreads threads;
 
     /** As the bus has told last. */
     private volatile Map<NodeId, String> versions = Map.of();
@@ -72,7 +74,8 @@ final class SharedNodes {
 
     /** @param wake called when there may be something to do */
     SharedNodes(
-            Sharing sharing, Cluster cluster, NodeConnector connector, ClusterKeys keys, Clock clock, NodeLog log, Runnable wake) {
+            Sharing sharing, Cluster cluster, NodeConnector connector, ClusterKeys keys, Clock clock, NodeLog log, Runnable wake,
+            NodeThreads threads) {
         this.sharing = sharing;
         this.cluster = cluster;
         this.connector = connector;
@@ -80,6 +83,7 @@ final class SharedNodes {
         this.clock = clock;
         this.log = log;
         this.wake = wake;
+        this.threads = threads;
         cluster.onSharedVersions(this::heard);
     }
 
@@ -130,7 +134,7 @@ final class SharedNodes {
             if (theirs.equals(mine)) {
                 caughtUpWith.add(node.id());
             } else if (!theirs.isEmpty() && begin(node, theirs)) {
-                Thread.ofVirtual().name("shared-exchange").start(() -> exchange(node));
+                threads.startVirtual("shared-exchange", () -> exchange(node));
             }
         }
     }

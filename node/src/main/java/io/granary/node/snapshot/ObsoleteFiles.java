@@ -1,5 +1,6 @@
 package io.granary.node.snapshot;
 
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.persistence.disk.DiskReason;
 import java.io.IOException;
@@ -22,6 +23,7 @@ public final class ObsoleteFiles {
     public static final long CLAIM = 1;
 
     private final NodeLog log;
+    private final NodeThreads threads;
     private final List<Files> all = new CopyOnWriteArrayList<>();
     /** Whether the data in memory are those of marked files. */
     private volatile boolean loaded;
@@ -38,8 +40,9 @@ public final class ObsoleteFiles {
         void mark(boolean obsolete) throws IOException;
     }
 
-    public ObsoleteFiles(NodeLog log) {
+    public ObsoleteFiles(NodeLog log, NodeThreads threads) {
         this.log = log;
+        this.threads = threads;
     }
 
     /** Adds files that have to be marked. */
@@ -100,7 +103,7 @@ public final class ObsoleteFiles {
     /** The files continue to be valid. Removes the marks soon, on another thread. Locks may be held. */
     public void keep() {
         wrong = true;
-        Thread.ofVirtual().name("marks of files").start(this::removeMarks);
+        threads.startVirtual("marks of files", this::removeMarks);
     }
 
     private synchronized void removeMarks() {

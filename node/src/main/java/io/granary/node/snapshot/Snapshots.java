@@ -1,12 +1,12 @@
 package io.granary.node.snapshot;
 
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.slots.SlotSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ThreadFactory;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 public final class Snapshots implements AutoCloseable {
 
     private final SnapshotServices services;
-    private final ThreadFactory threads = ThreadPriority.BACKGROUND.factory(Thread.ofPlatform().daemon().name("snapshot"));
+    private final NodeThreads threads;
     private final List<Runnable> onEnd = new CopyOnWriteArrayList<>();
 
     /** The running snapshot, or null. Changed under the monitor. */
@@ -33,6 +33,7 @@ public final class Snapshots implements AutoCloseable {
 
     public Snapshots(SnapshotServices services) {
         this.services = services;
+        threads = services.faults().threads().with(ThreadPriority.BACKGROUND);
     }
 
     /** Lets snapshots name the imports and the slots of a node in a cluster, and tells it of the imports in the snapshots that it loads. */
@@ -76,7 +77,7 @@ public final class Snapshots implements AutoCloseable {
             return Optional.empty();
         }
         RdbStream stream = new RdbStream(services, form);
-        thread = threads.newThread(() -> run(stream, atTheCut, sink));
+        thread = threads.unstarted("snapshot", () -> run(stream, atTheCut, sink));
         thread.start();
         current = stream;
         return Optional.of(stream);

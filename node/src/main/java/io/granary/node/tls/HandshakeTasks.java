@@ -1,10 +1,9 @@
 package io.granary.node.tls;
 
+import io.granary.node.fault.NodeThreads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.PriorityBlockingQueue;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -16,16 +15,12 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class HandshakeTasks implements AutoCloseable {
 
-    private static final long THREAD_KEPT_S = 10;
-
     private final ThreadPoolExecutor threads;
     private final AtomicLong lastNumber = new AtomicLong();
 
     /** Creates the executor. Its threads start with the first task, and end after some time without tasks. */
-    HandshakeTasks(int threadsMost, ThreadFactory factory) {
-        threads = new ThreadPoolExecutor(
-                threadsMost, threadsMost, THREAD_KEPT_S, TimeUnit.SECONDS, new PriorityBlockingQueue<>(), factory);
-        threads.allowCoreThreadTimeOut(true);
+    HandshakeTasks(int threadsMost, String name, NodeThreads source) {
+        threads = source.pool(name, threadsMost, new PriorityBlockingQueue<>());
     }
 
     /** A task of a handshake. {@code done} is the number of earlier tasks of the same handshake. */

@@ -8,6 +8,7 @@ import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.StandalonePorts;
 import io.granary.node.config.TextSetting;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.Complaints;
 import io.granary.node.log.NodeLog;
 import io.granary.node.priority.ThreadPriority;
@@ -73,7 +74,7 @@ public final class NodeTls implements AutoCloseable {
     private volatile @Nullable String reloadFailure;
     private long lookedNanos;
 
-    public NodeTls(Configuration configuration, Clock clock, NodeLog log) {
+    public NodeTls(Configuration configuration, Clock clock, NodeLog log, NodeThreads threads) {
         this.configuration = configuration;
         this.log = log;
         this.clock = clock;
@@ -86,8 +87,8 @@ public final class NodeTls implements AutoCloseable {
         users = configuration.choice("tls-auth-clients-user");
         complaints = new Complaints("%d more TLS handshakes failed", log, clock);
         clientHandshakes = new HandshakeTasks(Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
-                ThreadPriority.BACKGROUND.factory(Thread.ofPlatform().daemon().name("tls-clients-", 0)));
-        peerHandshakes = new HandshakeTasks(1, Thread.ofPlatform().daemon().name("tls-peers-", 0).factory());
+                "tls-clients-", threads.with(ThreadPriority.BACKGROUND));
+        peerHandshakes = new HandshakeTasks(1, "tls-peers-", threads);
         ChangeListener reload = this::reload;
         TEXTS.forEach(name -> configuration.text(name).onChange(reload));
         FLAGS.forEach(name -> configuration.flag(name).onChange(reload));

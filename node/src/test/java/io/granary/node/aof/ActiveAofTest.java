@@ -9,6 +9,7 @@ import io.granary.node.client.ReplyGate.Verdict;
 import io.granary.node.client.WriteLease;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
+import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.replication.ReplicationIds;
 import io.granary.node.replication.ReplicationLog;
@@ -59,7 +60,7 @@ class ActiveAofTest {
                     public void incomplete() {
                         // the test creates the next base file itself
                     }
-                });
+                }, TestFaults.threads());
     }
 
     @AfterEach

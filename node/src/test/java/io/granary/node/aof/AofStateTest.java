@@ -7,6 +7,7 @@ import io.granary.node.client.ReplyGate;
 import io.granary.node.client.ReplyGate.Verdict;
 import io.granary.node.client.WriteLease;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.config.Configuration;
 import io.granary.node.replication.ReplicationIds;
@@ -62,7 +63,7 @@ class AofStateTest {
             public void lost(boolean replaced) {
                 throw new IllegalStateException();
             }
-        });
+        }, TestFaults.threads());
         state.writtenBy(writer);
         return state;
     }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.granary.node.config.Configuration;
+import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.replication.ReplicationIds;
 import io.granary.node.replication.ReplicationLog;
@@ -84,7 +85,8 @@ class LogWriterTest {
     private void start(String sync) throws IOException {
         Configuration configuration = Configuration.of("--appendfsync", sync);
         writer = new LogWriter(
-                log, new AofSettings(configuration, () -> false), () -> Long.MAX_VALUE, () -> 0, Clock.SYSTEM, NodeLog.silent(), seen);
+                log, new AofSettings(configuration, () -> false), () -> Long.MAX_VALUE, () -> 0, Clock.SYSTEM, NodeLog.silent(), seen,
+                TestFaults.threads());
         writer.start();
         writer.continueIn(new LogCopy(log, IncrementFile.create(disk.disk(), file()), log.reader(log.offset()), ID, -1, false));
         await().until(() -> writer.file() != null);

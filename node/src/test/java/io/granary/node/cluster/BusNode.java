@@ -8,6 +8,7 @@ import io.granary.gossip.Output;
 import io.granary.gossip.ReplicaSettings;
 import io.granary.node.config.BindAddresses.BindAddress;
 import io.granary.node.config.Configuration;
+import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerNetwork;
 import io.granary.node.network.PeerProtection;
@@ -46,13 +47,13 @@ final class BusNode implements AutoCloseable {
                 clock,
                 new SourceAddress(Configuration.initial()),
                 PeerNetwork.DIRECT,
-                new NodeTls(Configuration.initial(), clock, NodeLog.silent()),
+                new NodeTls(Configuration.initial(), clock, NodeLog.silent(), TestFaults.threads()),
                 new PeerProtection(Configuration.initial().flag("protected-peers"), () -> false, PeerProtection::isPublic, () -> null, _ -> false),
                 _ -> { },
                 new UnfinishedDeletions(new FileDisk(), directory.resolve("nodes.conf"), NodeLog.silent()),
                 broken::set,
                 new PubSub(),
-                NodeLog.silent());
+                NodeLog.silent(), TestFaults.threads());
     }
 
     static BusNode start(Path directory, int busPort, long nodeTimeoutMs) throws IOException {

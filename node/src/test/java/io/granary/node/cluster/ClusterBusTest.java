@@ -6,6 +6,7 @@ import io.granary.gossip.NodeId;
 import io.granary.node.config.BindAddresses.BindAddress;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.NodePorts;
+import io.granary.node.kit.TestFaults;
 import io.granary.node.log.Complaints;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.PeerNetwork;
@@ -71,10 +72,10 @@ final class ClusterBusTest {
             },
             new SourceAddress(Configuration.initial()),
             PeerNetwork.DIRECT,
-            new NodeTls(Configuration.initial(), Clock.SYSTEM, NodeLog.silent()),
+            new NodeTls(Configuration.initial(), Clock.SYSTEM, NodeLog.silent(), TestFaults.threads()),
             new PeerProtection(Configuration.initial().flag("protected-peers"), () -> false, PeerProtection::isPublic, () -> null, _ -> false),
             new Complaints("%d more", NodeLog.silent(), Clock.SYSTEM),
-            NodeLog.silent());
+            NodeLog.silent(), TestFaults.threads());
 
     @AfterEach
     void stop() {

@@ -8,6 +8,7 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.config.BadValueException;
 import io.granary.node.config.Configuration;
+import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.routing.Endpoints;
 import io.granary.resp.ReplyBuffer;
@@ -51,7 +52,7 @@ final class CommandBench implements ClusterServices {
         this.keyspace = keyspace;
         this.table = new CommandTable<>(List.of(
                 new ClusterReports(this).table(),
-                new ClusterSlotsCommands(this, new SetSlotCommand(this, NodeLog.silent())).table(),
+                new ClusterSlotsCommands(this, new SetSlotCommand(this, NodeLog.silent(), TestFaults.threads())).table(),
                 new ClusterMembershipCommands(this).table()));
     }
 

@@ -13,6 +13,7 @@ import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.OwnChanges;
 import io.granary.node.config.Configuration;
+import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.slots.Slot;
@@ -180,7 +181,7 @@ final class LostSlotsTest {
     private LostSlots lostSlots(ClusterView view, UnitLog units, UnfinishedDeletions unfinished) {
         return new LostSlots(
                 keyspace, () -> view, units, new OwnChanges(condition), Configuration.of().flag("lazyfree-lazy-server-del"),
-                unfinished, () -> 0, _ -> true, () -> () -> true, NodeLog.silent());
+                unfinished, () -> 0, _ -> true, () -> () -> true, NodeLog.silent(), TestFaults.threads());
     }
 
     private int put(String key) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Output;
+import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
@@ -43,7 +44,7 @@ class NodesFileStoreTest {
     void open() {
         unfinished = new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), NodeLog.silent());
         store = new NodesFileStore(watched(new FileDisk()), folder.resolve("nodes.conf"), List.of(folder.resolve("dump.rdb")),
-                unfinished, NodeLog.silent());
+                unfinished, NodeLog.silent(), TestFaults.threads());
     }
 
     @AfterEach

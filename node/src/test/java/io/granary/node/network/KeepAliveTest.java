@@ -3,6 +3,7 @@ package io.granary.node.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.config.Configuration;
+import io.granary.node.kit.TestFaults;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -29,7 +30,7 @@ class KeepAliveTest {
     @Test
     void aConnectionInheritsTheOptionsOfItsListener() throws Exception {
         KeepAlive keepAlive = new KeepAlive(configuration.number("tcp-keepalive"), Transport.EPOLL);
-        EventLoopGroup loops = Transport.EPOLL.eventLoops(1, new ClientThreads());
+        EventLoopGroup loops = Transport.EPOLL.eventLoops(1, new ClientThreads(TestFaults.threads()));
         try {
             Channel listening = new ServerBootstrap().group(loops).channel(Transport.EPOLL.serverChannel())
                     .childHandler(new ChannelInitializer<>() {

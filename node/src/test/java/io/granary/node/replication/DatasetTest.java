@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.system.Clock;
@@ -40,7 +41,8 @@ class DatasetTest {
     private NodeView myself;
     private final HistoryIds ids = new HistoryIds(this::name, () -> myself);
     private final Dataset dataset =
-            new Dataset(keyspace, history, condition, new ObsoleteFiles(NodeLog.silent()), ids, Clock.SYSTEM, NodeLog.silent());
+            new Dataset(keyspace, history, condition, new ObsoleteFiles(NodeLog.silent(),
+                    TestFaults.threads()), ids, Clock.SYSTEM, NodeLog.silent());
 
     /** A new replication ID: c000..., c111... and so on. */
     private String name() {

@@ -120,7 +120,7 @@ public final class LoadBalancer implements NodeFeature {
             latestMs = clock.unixMs();
             Watch watch = current == null ? new Watch(now) : current;
             current = watch;
-            Thread.ofVirtual().name("balance").start(() -> turn(watch, now));
+            faults.threads().startVirtual("balance", () -> turn(watch, now));
         }
     }
 

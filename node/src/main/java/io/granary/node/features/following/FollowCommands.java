@@ -8,6 +8,7 @@ import static io.granary.slots.command.CommandFlag.STALE;
 
 import io.granary.node.dispatch.DeferredReply;
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.following.FollowPlan.Phase;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Body;
@@ -32,15 +33,18 @@ public final class FollowCommands {
     private final PlanChanges plans;
     private final FollowedCommand followed;
     private final Body<NodeCall> reports;
+    private final NodeThreads threads;
 
     /** @param reports runs the other subcommands of CLUSTER FOLLOW */
     public FollowCommands(
-            boolean clustered, Following following, PlanChanges plans, FollowedCommand followed, Body<NodeCall> reports) {
+            boolean clustered, Following following, PlanChanges plans, FollowedCommand followed, Body<NodeCall> reports,
+            NodeThreads threads) {
         this.clustered = clustered;
         this.following = following;
         this.plans = plans;
         this.followed = followed;
         this.reports = reports;
+        this.threads = threads;
     }
 
     public List<Command<NodeCall>> table() {
@@ -93,8 +97,8 @@ public final class FollowCommands {
         return new Words(call, end).plan(from);
     }
 
-    private static void answer(NodeCall call, Supplier<@Nullable String> task) {
-        DeferredReply.answer(call, work -> Thread.ofVirtual().name("follow").start(work), () -> {
+    private void answer(NodeCall call, Supplier<@Nullable String> task) {
+        DeferredReply.answer(call, work -> threads.startVirtual("follow", work), () -> {
             try {
                 return task.get();
             } catch (CommandException refusal) {
@@ -103,7 +107,7 @@ public final class FollowCommands {
         });
     }
 
-    private static void forRunner(NodeCall call, ObjLongConsumer<String> task) {
+    private void forRunner(NodeCall call, ObjLongConsumer<String> task) {
         String runner = new Words(call, call.argc()).text(3);
         long connection = call.session().id();
         answer(call, () -> {

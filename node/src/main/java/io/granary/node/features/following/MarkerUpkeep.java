@@ -61,7 +61,7 @@ public final class MarkerUpkeep implements AutoCloseable {
     synchronized void planned() {
         if (thread == null && commands != null && !closed) {
             Supplier<BackgroundCommands> made = commands;
-            thread = Thread.ofPlatform().daemon().name("follow-markers").start(() -> run(made));
+            thread = faults.threads().start("follow-markers", () -> run(made));
         }
     }
 

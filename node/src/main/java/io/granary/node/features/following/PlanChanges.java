@@ -2,6 +2,7 @@ package io.granary.node.features.following;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.following.FollowPlan.Phase;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnection;
@@ -41,15 +42,18 @@ public final class PlanChanges {
     private final NodeConnector nodes;
     private final Clock clock;
     private final NodeLog log;
+    private final NodeThreads threads;
     /** The latest connection on which this node has {@linkplain #confirm confirmed} a runner. */
     private long confirmedConnection;
 
-    public PlanChanges(Following following, Supplier<ClusterView> view, NodeConnector nodes, Clock clock, NodeLog log) {
+    public PlanChanges(Following following, Supplier<ClusterView> view, NodeConnector nodes, Clock clock, NodeLog log,
+            NodeThreads threads) {
         this.clock = clock;
         this.log = log;
         this.following = following;
         this.view = view;
         this.nodes = nodes;
+        this.threads = threads;
     }
 
     /** Puts a plan in force. Returns an error, or null. */
@@ -146,7 +150,7 @@ public final class PlanChanges {
             known.complete(true);
         }
         known.completeOnTimeout(false, END_MS, TimeUnit.MILLISECONDS);
-        List<Thread> threads = others.stream().map(node -> Thread.startVirtualThread(() -> {
+        List<Thread> asking = others.stream().map(node -> threads.startVirtual("follow-plan", () -> {
             boolean owns = !cluster.ownedBy(node).isEmpty();
             if ((owns || known.join()) && orderAt(node, lateNanos, request) && owns) {
                 known.complete(true);
@@ -157,7 +161,7 @@ public final class PlanChanges {
         }
         here.run();
         try {
-            for (Thread thread : threads) {
+            for (Thread thread : asking) {
                 thread.join(END_MS);
             }
         } catch (InterruptedException _) {

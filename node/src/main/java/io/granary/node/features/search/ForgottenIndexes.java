@@ -5,6 +5,7 @@ import io.granary.modules.search.ClusterStatistics;
 import io.granary.modules.search.NodeSearch;
 import io.granary.modules.search.rows.RowMemory;
 import io.granary.modules.search.schema.Definition;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
@@ -32,6 +33,7 @@ final class ForgottenIndexes {
     private final Shards shards;
     private final HeapShare share;
     private final Clock clock;
+    private final NodeThreads threads;
     private long nextMs;
     private volatile boolean checking;
     /** When an index can be forgotten at the earliest. Only the thread that checks uses this. */
@@ -39,13 +41,14 @@ final class ForgottenIndexes {
 
     ForgottenIndexes(
             Definitions definitions, Supplier<List<Definition>> temporary, Supplier<@Nullable ClusterView> view, Shards shards, HeapShare share,
-            Clock clock) {
+            Clock clock, NodeThreads threads) {
         this.definitions = definitions;
         this.temporary = temporary;
         this.view = view;
         this.shards = shards;
         this.share = share;
         this.clock = clock;
+        this.threads = threads;
     }
 
     /** Checks whether indexes were forgotten, on a thread of its own. */
@@ -59,7 +62,7 @@ final class ForgottenIndexes {
                 .filter(definition -> now.isMine(Slot.of(definition.name().getBytes(StandardCharsets.ISO_8859_1)))).toList();
         if (!own.isEmpty()) {
             checking = true;
-            Thread.ofVirtual().name("temporary-indexes").start(() -> {
+            threads.startVirtual("temporary-indexes", () -> {
                 try {
                     earliestMs.keySet().retainAll(own);
                     own.forEach(this::check);

@@ -46,7 +46,7 @@ final class LaterReplies {
     void answer(ClientSession session, long timeoutMs, Work work) {
         BlockedClient client = block(session, timeoutMs);
         boolean resp3 = session.resp3();
-        Thread.ofVirtual().name("cluster-search").start(() -> send(client, write(resp3, work), () -> { }));
+        faults.threads().startVirtual("cluster-search", () -> send(client, write(resp3, work), () -> { }));
     }
 
     /** Blocks a client until {@link #send}. */

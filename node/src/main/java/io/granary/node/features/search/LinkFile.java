@@ -4,6 +4,7 @@ import io.granary.modules.search.index.Indexes;
 import io.granary.modules.search.vector.SavedLinks;
 import io.granary.node.config.Configuration;
 import io.granary.node.fault.Faults;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.persistence.disk.Disk;
@@ -15,7 +16,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.concurrent.ThreadFactory;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +42,7 @@ public final class LinkFile implements AutoCloseable {
     private final String name;
     private final NodeLog log;
     private final Faults faults;
-    private final ThreadFactory threads = ThreadPriority.BACKGROUND.factory(Thread.ofPlatform().daemon().name("search-links"));
+    private final NodeThreads threads;
 
     /** The thread that reads or writes the file; null if there is none. */
     private @Nullable Thread thread;
@@ -58,6 +58,7 @@ public final class LinkFile implements AutoCloseable {
         this.name = name;
         this.log = log;
         this.faults = faults;
+        threads = faults.threads().with(ThreadPriority.BACKGROUND);
     }
 
     private boolean isEnabled() {
@@ -65,7 +66,7 @@ public final class LinkFile implements AutoCloseable {
     }
 
     private void start(Runnable work) {
-        thread = threads.newThread(() -> {
+        thread = threads.unstarted("search-links", () -> {
             try {
                 work.run();
             } catch (RuntimeException | Error fault) {

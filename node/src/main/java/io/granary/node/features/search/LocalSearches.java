@@ -48,7 +48,6 @@ import org.jspecify.annotations.Nullable;
 final class LocalSearches implements AutoCloseable {
 
     private static final int WAITING_MAX = 1000;
-    private static final long IDLE_MS = 10_000;
     private static final long END_MS = 5000;
     /** How often a search begins again because slots have moved meanwhile. */
     private static final int TRIES = 3;
@@ -110,9 +109,7 @@ final class LocalSearches implements AutoCloseable {
         this.random = random;
         this.faults = faults;
         indexes = new NodeIndexes(keyspace);
-        thread = new ThreadPoolExecutor(1, 1, IDLE_MS, TimeUnit.MILLISECONDS, new ArrayBlockingQueue<>(WAITING_MAX),
-                ThreadPriority.PROMPT.factory(Thread.ofPlatform().daemon().name("search")));
-        thread.allowCoreThreadTimeOut(true);
+        thread = faults.threads().with(ThreadPriority.PROMPT).pool("search", 1, new ArrayBlockingQueue<>(WAITING_MAX));
     }
 
     /** @param deleting makes what deletes keys */

@@ -71,7 +71,7 @@ public final class SearchService implements NodeFeature {
         cursors = new ClusterCursors(changes, aggregations, view, shards, replies, generators, clock);
         search = new ClusterSearch(
                 changes, new Dictionaries(definitions), shards, replies, aggregations, cursors, keyspace.heapShare(), clock, generators);
-        forgotten = new ForgottenIndexes(changes, local::temporary, view, shards, keyspace.heapShare(), clock);
+        forgotten = new ForgottenIndexes(changes, local::temporary, view, shards, keyspace.heapShare(), clock, faults.threads());
     }
 
     /** Begins to index the keys of this node. */

@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
@@ -34,16 +35,18 @@ final class Failovers {
     private final NodeConnector nodes;
     private final Clock clock;
     private final NodeLog log;
+    private final NodeThreads threads;
     /** The latest order for each owner. */
     private final Map<NodeId, Order> orders = new ConcurrentHashMap<>();
 
     /** @param epoch the owner's config epoch, which is higher if it becomes the owner again */
     private record Order(long epoch, long nanos) {}
 
-    Failovers(NodeConnector nodes, Clock clock, NodeLog log) {
+    Failovers(NodeConnector nodes, Clock clock, NodeLog log, NodeThreads threads) {
         this.nodes = nodes;
         this.clock = clock;
         this.log = log;
+        this.threads = threads;
     }
 
     /** @param done gets the error for the client on another thread, or an empty text if a replica has accepted the order */
@@ -60,7 +63,7 @@ final class Failovers {
             throw new CommandException(NO_REPLICA);
         }
         orders.put(owner.id(), new Order(owner.configEpoch(), clock.nanos()));
-        Thread.ofVirtual().name("sentinel-failover").start(() -> {
+        threads.startVirtual("sentinel-failover", () -> {
             String error = NO_REPLICA;
             try {
                 error = orderOneOf(replicas, problems(owner));

@@ -6,6 +6,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.SentinelNames;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
@@ -41,6 +42,7 @@ final class PortDirectory {
     private final Configuration configuration;
     private final Clock clock;
     private final NodeLog log;
+    private final NodeThreads threads;
     private final Map<NodeId, Peer> peers = new ConcurrentHashMap<>();
 
     /** What this node knows of another one. The thread that asks it writes the fields while {@link #asking} is set. */
@@ -52,11 +54,12 @@ final class PortDirectory {
         private volatile @Nullable Problem problem;
     }
 
-    PortDirectory(NodeConnector nodes, Configuration configuration, Clock clock, NodeLog log) {
+    PortDirectory(NodeConnector nodes, Configuration configuration, Clock clock, NodeLog log, NodeThreads threads) {
         this.nodes = nodes;
         this.configuration = configuration;
         this.clock = clock;
         this.log = log;
+        this.threads = threads;
     }
 
     /** Answers CLUSTER PORTS of another node, in the format of CONFIG GET. From any thread. */
@@ -132,7 +135,7 @@ final class PortDirectory {
             peer.dueNanos = null;
         } else if (peer.dueNanos == null || clock.nanos() - peer.dueNanos >= 0) {
             peer.asking = true;
-            Thread.ofVirtual().name("sentinel-ports").start(() -> {
+            threads.startVirtual("sentinel-ports", () -> {
                 peer.dueNanos = clock.nanos() + TimeUnit.SECONDS.toNanos(ask(node, peer) ? seconds : 1);
                 peer.asking = false;
             });

@@ -38,7 +38,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -81,8 +80,8 @@ public final class SentinelPort implements NodeFeature {
     public SentinelPort(Services node, Configuration configuration) {
         this.node = node;
         this.configuration = configuration;
-        directory = new PortDirectory(node.nodes(), configuration, node.clock(), node.log());
-        failovers = new Failovers(node.nodes(), node.clock(), node.log());
+        directory = new PortDirectory(node.nodes(), configuration, node.clock(), node.log(), node.faults().threads());
+        failovers = new Failovers(node.nodes(), node.clock(), node.log(), node.faults().threads());
         protectedMode = new ProtectedMode(configuration, node.registry().users());
         ChangeListener listenAnew = this::listenAnew;
         configuration.number("sentinel-port").onChange(listenAnew);
@@ -154,7 +153,7 @@ public final class SentinelPort implements NodeFeature {
         if (secured != 0 && !has("standalone-tls-port")) {
             throw new StartFailure("sentinel-tls-port needs standalone-tls-port.");
         }
-        thread = NioEventLoops.of(1, new DefaultThreadFactory("sentinel", true));
+        thread = NioEventLoops.of(1, node.faults().threads().forEventLoops("sentinel"));
         Users users = users();
         listen(plain, false, users);
         listen(secured, true, users);

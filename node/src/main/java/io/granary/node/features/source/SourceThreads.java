@@ -4,7 +4,6 @@ import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.fault.Faults;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -21,13 +20,11 @@ final class SourceThreads implements AutoCloseable {
     private final ExecutorService asking;
     private final ScheduledThreadPoolExecutor storing;
     private final BackgroundCommands commands;
-    private final Faults faults;
 
     SourceThreads(BackgroundCommands commands, Faults faults) {
         this.commands = commands;
-        this.faults = faults;
-        asking = Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("source-", 0).factory());
-        storing = new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("sources").factory());
+        asking = faults.threads().virtual("source-");
+        storing = faults.threads().scheduler("sources");
         storing.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
@@ -64,13 +61,7 @@ final class SourceThreads implements AutoCloseable {
 
     void storeAfter(long delayMs, Consumer<BackgroundCommands> task) {
         try {
-            storing.schedule(() -> {
-                try {
-                    task.accept(commands);
-                } catch (RuntimeException | Error fault) {
-                    faults.report("a change of a source's key", fault);
-                }
-            }, delayMs, TimeUnit.MILLISECONDS);
+            storing.schedule(() -> task.accept(commands), delayMs, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException _) {
             // as above
         }

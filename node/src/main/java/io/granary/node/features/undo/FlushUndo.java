@@ -12,6 +12,7 @@ import io.granary.node.config.LongSetting;
 import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.NodeFeature;
 import io.granary.node.log.NodeLog;
 import io.granary.node.priority.ThreadPriority;
@@ -31,7 +32,6 @@ import io.granary.slots.keyspace.FlushedKeys;
 import io.granary.slots.keyspace.Keyspace;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.ThreadFactory;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +61,7 @@ public final class FlushUndo implements NodeFeature {
     private final long memoryBytes;
     private final Services services;
     /** Applications wait for their keys. */
-    private final ThreadFactory threads = ThreadPriority.PROMPT.factory(Thread.ofPlatform().daemon().name("undo"));
+    private final NodeThreads threads;
     private volatile @Nullable KeyReturn latest;
     private @Nullable Thread thread;
     private boolean closed;
@@ -86,6 +86,7 @@ public final class FlushUndo implements NodeFeature {
             Keyspace keyspace, NodeCondition condition, Configuration configuration, long memoryBytes, LongSupplier availableBytes,
             Services services) {
         this.keyspace = keyspace;
+        threads = services.faults().threads().vital().with(ThreadPriority.PROMPT);
         this.flushed = keyspace.flushed();
         this.condition = condition;
         this.seconds = configuration.number("undo-flush-seconds");
@@ -154,7 +155,7 @@ public final class FlushUndo implements NodeFeature {
             KeyReturn begun = new KeyReturn(
                     keyspace, services.view(), restore, new ReturnedIndexes(services.table().get().find("HSETNX")), moved, services.clock());
             latest = begun;
-            thread = threads.newThread(() -> run(begun));
+            thread = threads.unstarted("undo", () -> run(begun));
             thread.start();
         }
         call.reply().ok();

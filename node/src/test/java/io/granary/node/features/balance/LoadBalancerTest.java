@@ -9,6 +9,7 @@ import io.granary.node.config.Configuration;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.fault.Faults;
+import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnector;
 import io.granary.node.network.PeerNetwork;
@@ -148,7 +149,8 @@ class LoadBalancerTest {
                     () -> {
                         throw new IllegalStateException("a bug");
                     },
-                    null, PeerNetwork.DIRECT, new NodeTls(configuration, Clock.SYSTEM, NodeLog.silent()), configuration);
+                    null, PeerNetwork.DIRECT, new NodeTls(configuration, Clock.SYSTEM, NodeLog.silent(),
+                            TestFaults.threads()), configuration);
             LoadBalancer balancer = new LoadBalancer(cluster.node(0)::view, withBug, Clock.SYSTEM, NodeLog.silent(), faults, configuration);
 
             await().atMost(LONG_TIMEOUT).until(() -> {

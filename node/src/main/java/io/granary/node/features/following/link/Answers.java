@@ -81,7 +81,7 @@ final class Answers {
         }
         BlockedClient client = call.session().suspension().block(
                 2L * answerMs, reply -> reply.error("TRYAGAIN The node that follows the source does not answer"));
-        Thread.ofVirtual().name("follow-answer").start(() -> {
+        services.threads().startVirtual("follow-answer", () -> {
             try {
                 Frame answer = task.run();
                 client.answer(reply -> pass(answer, reply));

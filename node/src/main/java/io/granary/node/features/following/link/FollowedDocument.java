@@ -63,7 +63,7 @@ final class FollowedDocument {
         Versions versions = new Versions(
                 services.following().shared().version(), owners.stream().map(owner -> owner.id() + " " + owner.version()).toList());
         if (!owners.isEmpty() && !versions.equals(compared) && reading.compareAndSet(false, true)) {
-            Thread.ofVirtual().name("follow-document").start(() -> read(site, owners, versions));
+            services.threads().startVirtual("follow-document", () -> read(site, owners, versions));
         }
     }
 

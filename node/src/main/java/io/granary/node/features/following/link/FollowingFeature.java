@@ -35,7 +35,8 @@ public final class FollowingFeature implements NodeFeature {
         this.services = services;
         this.awaited = awaited;
         following = services.following();
-        PlanChanges plans = new PlanChanges(following, services.view(), services.nodes(), services.clock(), services.log());
+        PlanChanges plans = new PlanChanges(following, services.view(), services.nodes(), services.clock(), services.log(),
+                services.threads());
         runner = new Runner(services, disk, services.configuration().directory().resolve("following"), following::inForce, plans::end);
         watch = new SiteWatch(services, runner.completeness()::upToMs);
         watch.onRound(runner.completeness()::heard);
@@ -59,7 +60,7 @@ public final class FollowingFeature implements NodeFeature {
             }
         });
         commands = new FollowCommands(clustered, following, plans, followed,
-                call -> subcommands.getOrDefault(call.request().toText(2).toUpperCase(Locale.ROOT), reports).run(call));
+                call -> subcommands.getOrDefault(call.request().toText(2).toUpperCase(Locale.ROOT), reports).run(call), services.threads());
     }
 
     @Override

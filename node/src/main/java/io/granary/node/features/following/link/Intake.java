@@ -78,7 +78,7 @@ final class Intake implements AutoCloseable {
         this.plan = plan;
         this.services = services;
         this.listener = listener;
-        thread = Thread.ofPlatform().daemon().name("follow-intake").unstarted(this::run);
+        thread = services.threads().unstarted("follow-intake", this::run);
     }
 
     /** @param known the copy to continue; null for a new one */
@@ -206,7 +206,7 @@ final class Intake implements AutoCloseable {
     private void receiveSnapshot(ReadableByteChannel upstream, Copy present) throws IOException {
         copy = present;
         problem = null;
-        Thread.ofVirtual().name("follow-keys").start(() -> present.keysTotal(servers.keys()));
+        services.threads().startVirtual("follow-keys", () -> present.keysTotal(servers.keys()));
         ReceivedSnapshot snapshot = Objects.requireNonNull(present.snapshot());
         String announcement = ReceivedSnapshot.announcement(upstream);
         services.log().notice("Copying the data of " + name() + " at offset " + present.log().end());
@@ -240,7 +240,7 @@ final class Intake implements AutoCloseable {
     void tick() {
         if (greeted && !polling) {
             polling = true;
-            Thread.ofVirtual().name("follow-servers").start(this::poll);
+            services.threads().startVirtual("follow-servers", this::poll);
         }
         ByteConnection open = connection;
         if (open == null || !open.isOpen()) {

@@ -92,7 +92,7 @@ final class Link implements Intake.Listener, AutoCloseable {
         servers = new UpstreamServers(plan, shard, services);
         intake = new Intake(plan, servers, lineage, services, folder, this, lag);
         connections = new OwnerConnections(services);
-        thread = Thread.ofPlatform().daemon().name("follow-steps").unstarted(() -> run(isNew));
+        thread = services.threads().unstarted("follow-steps", () -> run(isNew));
     }
 
     void start() {
@@ -265,7 +265,8 @@ final class Link implements Intake.Listener, AutoCloseable {
     }
 
     private Owners owners(Copy copy) {
-        return new Owners(services.view(), owner -> connections.dial(owner, name(), copy.number()), services.allocator().get(), news);
+        return new Owners(services.view(), owner -> connections.dial(owner, name(), copy.number()), services.allocator().get(), news,
+                services.threads());
     }
 
     /** The owners have everything up to a checkpoint. */

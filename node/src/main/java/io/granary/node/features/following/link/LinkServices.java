@@ -6,6 +6,7 @@ import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.DispatchServices;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.Faults;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.following.Following;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnector;
@@ -39,6 +40,10 @@ public record LinkServices(
     private static final int LEASE_MS = 250;
     private static final int LEASE_POLL_MS = 2;
     private static final long DISK_POLL_NANOS = 500_000;
+
+    public NodeThreads threads() {
+        return faults.threads();
+    }
 
     /** Whether this node surely is a primary. A lease that rests returns after one round trip, so this waits a moment. */
     boolean awaitLease() {

@@ -1,5 +1,6 @@
 package io.granary.node.features.following.link;
 
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.following.ReservedNames;
 import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
@@ -43,12 +44,12 @@ final class Outlet implements AutoCloseable {
      *
      * @param news is raised when steps are done, or the connection fails
      */
-    Outlet(ByteConnection connection, ByteBufAllocator allocator, Signal news) {
+    Outlet(ByteConnection connection, ByteBufAllocator allocator, Signal news, NodeThreads threads) {
         this.connection = connection;
         this.allocator = allocator;
         this.news = news;
         batch = allocator.directBuffer(BATCH_BYTES);
-        Thread.ofVirtual().name("followed-steps").start(this::listen);
+        threads.startVirtual("followed-steps", this::listen);
     }
 
     /** Reads the acknowledgements. */

@@ -3,6 +3,7 @@ package io.granary.node.features.following.link;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.node.fault.NodeThreads;
 import io.granary.node.features.following.StepException;
 import io.granary.node.features.following.StepRefusal;
 import io.granary.node.network.ByteConnection;
@@ -47,15 +48,17 @@ final class Owners implements AutoCloseable {
     private final Dialling dialling;
     private final ByteBufAllocator allocator;
     private final Signal news;
+    private final NodeThreads threads;
     private final Map<NodeId, Outlet> outlets = new HashMap<>();
     private final Map<NodeId, Reading> readings = new HashMap<>();
 
     /** @param news is raised when owners answer */
-    Owners(Supplier<ClusterView> view, Dialling dialling, ByteBufAllocator allocator, Signal news) {
+    Owners(Supplier<ClusterView> view, Dialling dialling, ByteBufAllocator allocator, Signal news, NodeThreads threads) {
         this.view = view;
         this.dialling = dialling;
         this.allocator = allocator;
         this.news = news;
+        this.threads = threads;
     }
 
     /** The connection to the present owner of a slot. */
@@ -63,7 +66,7 @@ final class Owners implements AutoCloseable {
         NodeView owner = owner(slot);
         Outlet known = outlets.get(owner.id());
         if (known == null) {
-            known = new Outlet(dialling.dial(owner), allocator, news);
+            known = new Outlet(dialling.dial(owner), allocator, news, threads);
             outlets.put(owner.id(), known);
         }
         known.check();

@@ -23,7 +23,7 @@ final class Parallel {
             step.take(server);
             return null;
         })).toList();
-        tasks.forEach(Thread::startVirtualThread);
+        tasks.forEach(task -> faults.threads().startVirtual("follow-step", task));
         Throwable first = null;
         for (FutureTask<@Nullable Void> task : tasks) {
             try {

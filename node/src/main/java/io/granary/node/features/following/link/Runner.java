@@ -41,7 +41,7 @@ public final class Runner implements AutoCloseable {
     private final TakeOverRecovery recovery;
     private final UndoCheck undoCheck;
     private final Signal news = new Signal();
-    private final Thread thread = Thread.ofPlatform().daemon().name("follow").unstarted(this::run);
+    private final Thread thread;
     /** Held while links begin or end. */
     private final ReentrantLock polling = new ReentrantLock();
     private volatile @Nullable FollowPlan plan;
@@ -72,6 +72,7 @@ public final class Runner implements AutoCloseable {
      */
     public Runner(LinkServices services, Disk disk, Path folder, Supplier<@Nullable FollowPlan> inForce, Predicate<FollowPlan> end) {
         this.services = services;
+        thread = services.threads().unstarted("follow", this::run);
         this.folder = new Folder(disk, folder);
         completeness = new Completeness(services);
         Decision decision = new Decision(services, inForce, end, () -> closed);

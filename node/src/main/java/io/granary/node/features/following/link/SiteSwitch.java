@@ -297,7 +297,7 @@ final class SiteSwitch {
     private void heard(Round round) {
         Site site = following.site();
         if (site != null && !turn.isLocked() && (site.isActive() ? !awaitsPoint(site, round).isEmpty() : hasBegun(site, round))) {
-            Thread.ofVirtual().name("follow-switch").start(() -> resume(round));
+            services.threads().startVirtual("follow-switch", () -> resume(round));
         }
     }
 

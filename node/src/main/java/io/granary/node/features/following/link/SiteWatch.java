@@ -47,7 +47,7 @@ final class SiteWatch implements AutoCloseable {
     private final Following following;
     private final LongSupplier completeUpToMs;
     private final Signal news = new Signal();
-    private final Thread thread = Thread.ofPlatform().daemon().name("follow-site").unstarted(this::run);
+    private final Thread thread;
     private final List<Consumer<Round>> listeners = new CopyOnWriteArrayList<>();
     /** The nodes of both sites that have not answered their last question yet. */
     private final Set<Object> asked = ConcurrentHashMap.newKeySet();
@@ -64,6 +64,7 @@ final class SiteWatch implements AutoCloseable {
     SiteWatch(LinkServices services, LongSupplier completeUpToMs) {
         this.services = services;
         this.completeUpToMs = completeUpToMs;
+        thread = services.threads().unstarted("follow-site", this::run);
         following = services.following();
     }
 
@@ -105,7 +106,7 @@ final class SiteWatch implements AutoCloseable {
         ClusterView view = services.view().get();
         if (site != null && following.state() == SiteState.UNCONFIRMED) {
             view.nodes().stream().filter(node -> !node.id().equals(view.myself().id()) && asked.add(node.id()))
-                    .forEach(node -> Thread.startVirtualThread(() -> askOwn(node, site)));
+                    .forEach(node -> services.threads().startVirtual("follow-site", () -> askOwn(node, site)));
         }
         boolean runs = site != null && view.isMine(Target.CLUSTER_HOME);
         OtherSite present = other;
@@ -147,7 +148,7 @@ final class SiteWatch implements AutoCloseable {
         try (OtherSite once = new OtherSite(site.pair(), services)) {
             long askedMs = services.clock().unixMs();
             List<SiteReport> reports = new CopyOnWriteArrayList<>();
-            await(servers(site).stream().map(server -> Thread.startVirtualThread(() -> {
+            await(servers(site).stream().map(server -> services.threads().startVirtual("follow-site", () -> {
                 try {
                     reports.add(SiteReport.parse(server, once.order(server, "CLUSTER", "FOLLOW", "SITE")));
                 } catch (IOException _) {
@@ -168,7 +169,7 @@ final class SiteWatch implements AutoCloseable {
         for (Server server : servers) {
             boolean awaits = !failed.contains(server);
             if (asked.add(server)) {
-                Thread asking = Thread.startVirtualThread(() -> ask(site, present, server, reports));
+                Thread asking = services.threads().startVirtual("follow-site", () -> ask(site, present, server, reports));
                 if (awaits) {
                     awaited.add(asking);
                 }

@@ -143,7 +143,7 @@ final class TakeOverRecovery {
 
     private void beginToSettle(FollowPlan plan, List<List<Server>> upstreams) {
         if (!turn.isLocked()) {
-            Thread.ofVirtual().name("follow-end").start(() -> settle(plan, upstreams));
+            services.threads().startVirtual("follow-end", () -> settle(plan, upstreams));
         }
     }
 

@@ -323,7 +323,7 @@ final class UpstreamServers implements AutoCloseable {
         all.addAll(seenNanos.keySet());
         promoted.removeAll(all);
         known.stream().filter(server -> !all.contains(server))
-                .forEach(server -> Thread.ofVirtual().name("follow-servers").start(() -> notePromotion(server, primary.id())));
+                .forEach(server -> services.threads().startVirtual("follow-servers", () -> notePromotion(server, primary.id())));
         known = all.stream().limit(KNOWN_MAX).toList();
         return primary;
     }

@@ -85,7 +85,7 @@ final class UpstreamTopology implements AutoCloseable {
         if (!asking && now - askedNanos >= PERIOD_NANOS) {
             asking = true;
             askedNanos = now;
-            Thread.ofVirtual().name("follow-topology").start(this::ask);
+            services.threads().startVirtual("follow-topology", this::ask);
         }
         return latest;
     }

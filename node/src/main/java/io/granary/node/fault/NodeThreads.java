@@ -1,0 +1,118 @@
+package io.granary.node.fault;
+
+import io.granary.node.priority.ThreadPriority;
+import io.granary.node.system.Uncaught;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes all threads and executors of a node. An exception that ends a thread or a task goes to {@link Faults}. {@code submit} would
+ * hide it in a future, so give tasks to {@code execute}.
+ *
+ * <p>All threads are daemons. A name that ends with a hyphen gets the number of the thread.
+ */
+public final class NodeThreads implements Thread.UncaughtExceptionHandler {
+
+    private static final long IDLE_SECONDS = 10;
+
+    private final Faults faults;
+    private final boolean fatal;
+    private final @Nullable ThreadPriority priority;
+
+    NodeThreads(Faults faults, boolean fatal, @Nullable ThreadPriority priority) {
+        this.faults = faults;
+        this.fatal = fatal;
+        this.priority = priority;
+    }
+
+    /** Threads that change or store data or the role. A fault may leave such a change half made, so it ends the node. */
+    public NodeThreads vital() {
+        return new NodeThreads(faults, true, priority);
+    }
+
+    /** Threads with a priority. It does not apply to virtual threads and event loops. */
+    public NodeThreads with(ThreadPriority wanted) {
+        return new NodeThreads(faults, fatal, wanted);
+    }
+
+    /** Starts a virtual thread, for a task that mostly waits. */
+    public Thread startVirtual(String name, Runnable task) {
+        return named(Thread.ofVirtual(), name).start(task);
+    }
+
+    /** Starts a thread of the system. */
+    public Thread start(String name, Runnable task) {
+        Thread thread = unstarted(name, task);
+        thread.start();
+        return thread;
+    }
+
+    /** A thread of the system that the caller starts. */
+    public Thread unstarted(String name, Runnable task) {
+        return factory(name).newThread(task);
+    }
+
+    /** Runs tasks in their order, on one thread that stays. */
+    public ExecutorService serial(String name) {
+        return Executors.newSingleThreadExecutor(factory(name));
+    }
+
+    /** Runs tasks on threads that end when they have been idle for some seconds. */
+    public ThreadPoolExecutor pool(String name, int threadsMax, BlockingQueue<Runnable> waiting) {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(threadsMax, threadsMax, IDLE_SECONDS, TimeUnit.SECONDS, waiting, factory(name));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+
+    /** Runs each task on a virtual thread of its own. */
+    public ExecutorService virtual(String name) {
+        return Executors.newThreadPerTaskExecutor(named(Thread.ofVirtual(), name).factory());
+    }
+
+    /** Runs tasks after delays, on one thread. */
+    public ScheduledThreadPoolExecutor scheduler(String name) {
+        return new ScheduledThreadPoolExecutor(1, factory(name)) {
+            @Override
+            protected void afterExecute(Runnable task, @Nullable Throwable unused) {
+                // this executor puts each task into a future, which keeps the exception
+                if (task instanceof Future<?> result && result.state() == Future.State.FAILED) {
+                    Uncaught.report(result.exceptionNow());
+                }
+            }
+        };
+    }
+
+    /** The threads for a group of Netty's event loops. */
+    public ThreadFactory forEventLoops(String group) {
+        return new DefaultThreadFactory(group, true) {
+            @Override
+            protected Thread newThread(Runnable task, String name) {
+                Thread thread = super.newThread(task, name);
+                thread.setUncaughtExceptionHandler(NodeThreads.this);
+                return thread;
+            }
+        };
+    }
+
+    private ThreadFactory factory(String name) {
+        Thread.Builder builder = named(Thread.ofPlatform().daemon(), name);
+        return priority == null ? builder.factory() : priority.factory(builder);
+    }
+
+    private Thread.Builder named(Thread.Builder builder, String name) {
+        return (name.endsWith("-") ? builder.name(name, 0) : builder.name(name)).uncaughtExceptionHandler(this);
+    }
+
+    @Override
+    public void uncaughtException(Thread thread, Throwable fault) {
+        faults.inThread(thread.getName(), fault, fatal);
+    }
+}
