@@ -8,6 +8,7 @@
 #   from other containers  redis://granary:6379       (the name of all nodes)
 #                          redis://granary:6380       (a second server, to keep jobs and a cache apart)
 #
+# GRANARY_PASSWORD the password of clients and nodes; none by default
 # GRANARY_PORTS    the ports without their last digit, 700
 # GRANARY_STANDALONE_PORTS  the same for applications that cannot use a cluster, 638
 # GRANARY_NET      the network's addresses without the last part, 172.30.77
@@ -37,6 +38,7 @@ x-node: &node
   # Time to hand over to a replica and to save the data.
   stop_grace_period: 30s
   environment:
+    GRANARY_PASSWORD: ${GRANARY_PASSWORD:-}
     GRANARY_PROMISE: ${GRANARY_PROMISE:-}
   entrypoint:
     - /opt/granary/bin/entrypoint

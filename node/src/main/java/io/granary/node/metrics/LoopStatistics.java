@@ -9,7 +9,7 @@ import java.util.Map;
  */
 public final class LoopStatistics {
 
-    /** The highest number of error codes with a counter of their own, so that clients cannot make the map grow without limit. */
+    /** Beyond this number, only codes of the server get a counter, so that clients cannot make the map grow without limit. */
     private static final int ERROR_CODES_MAX = 128;
     private static final int ERROR_CODE_LENGTH_MAX = 64;
 
@@ -100,7 +100,7 @@ public final class LoopStatistics {
             return;
         }
         Map<String, Long> counts = new HashMap<>(errors);
-        if (counts.size() >= ERROR_CODES_MAX && !counts.containsKey(code)) {
+        if (counts.size() >= ERROR_CODES_MAX && !counts.containsKey(code) && !ErrorCodes.isOfServer(code)) {
             return;
         }
         counts.merge(code, 1L, Long::sum);

@@ -1,6 +1,7 @@
 package io.granary.node.prometheus;
 
 import io.granary.node.dispatch.NodeCall;
+import io.granary.node.metrics.ErrorCodes;
 import io.granary.node.metrics.LatencyHistogram;
 import io.granary.node.metrics.Statistics;
 import io.granary.node.prometheus.Exposition.Family;
@@ -10,6 +11,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandTable;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** How often and how fast each command was: of INFO's sections on commands and errors, and of LATENCY HISTOGRAM. */
 final class CommandMetrics {
@@ -35,14 +37,21 @@ final class CommandMetrics {
                 percentiles(page, command, calls.get(command), percentiles);
             }
         });
-        figures.each("errorstat_", (code, parts) -> page.counter("redis_errors_total", "Error replies by their first word")
-                .add(parts.get("count"), "err", code));
+        errors(page, figures);
         for (Command<NodeCall> command : table.all()) {
             Map<String, String> parts = calls.get(command.fullName());
             if (parts != null && !parts.get("calls").equals("0")) {
                 histogram(page, command, parts.get("usec"));
             }
         }
+    }
+
+    /** The page has no password, so it names only the codes of the server. */
+    private static void errors(Exposition page, Figures figures) {
+        Map<String, Long> counts = new TreeMap<>();
+        figures.each("errorstat_", (code, parts) ->
+                counts.merge(ErrorCodes.isOfServer(code) ? code : "OTHER", Long.parseLong(parts.get("count")), Long::sum));
+        counts.forEach((code, count) -> page.counter("redis_errors_total", "Error replies by their code").add(count, "err", code));
     }
 
     private static void counted(Exposition page, String command, Map<String, String> parts) {

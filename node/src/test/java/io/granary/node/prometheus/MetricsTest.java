@@ -77,6 +77,33 @@ class MetricsTest {
     }
 
     @Test
+    void errorsThatBeginWithTheTextOfAClientShowNoText() {
+        try (TestNode node = TestNode.start(); Connection client = node.connect()) {
+            int port = Scrape.open(client);
+            client.ask("EVAL", "return redis.error_reply('ann@example.com has no credit')", "0");
+            client.ask("EVAL", "return {err = 'SECRET'}", "0");
+            client.ask("EVAL", "error({err = 'TOKEN is wrong'})", "0");
+            client.ask("EVALSHA", "0".repeat(40), "0");
+            Scrape page = Scrape.of(port);
+            assertThat(page.samples().keySet()).filteredOn(name -> name.startsWith("redis_errors_total"))
+                    .containsExactlyInAnyOrder("redis_errors_total{err=\"NOSCRIPT\"}", "redis_errors_total{err=\"OTHER\"}");
+            assertThat(page.value("redis_errors_total{err=\"OTHER\"}")).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void theErrorsOfScriptsDoNotDisplaceThoseOfTheServer() {
+        try (TestNode node = TestNode.start(); Connection client = node.connect()) {
+            int port = Scrape.open(client);
+            for (int i = 0; i < 200; i++) {
+                client.ask("EVAL", "return {err = ARGV[1]}", "0", "order" + i);
+            }
+            client.ask("EVALSHA", "0".repeat(40), "0");
+            assertThat(Scrape.of(port).value("redis_errors_total{err=\"NOSCRIPT\"}")).isEqualTo(1);
+        }
+    }
+
+    @Test
     void theLastBackupAndTheBusiestKeyAreShownOnceTheyAreKnown() {
         try (TestNode node = TestNode.start(); Connection client = node.connect()) {
             int port = Scrape.open(client);
