@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param configEpoch its own, or its primary's
  * @param linked whether our link to it is up
  * @param offset its replication offset
+ * @param priority its {@link ReplicaPriority}
  */
 public record NodeView(
         NodeId id,
@@ -34,7 +35,17 @@ public record NodeView(
         long configEpoch,
         boolean linked,
         long offset,
-        ClientPorts clientPorts) {
+        ClientPorts clientPorts,
+        int priority) {
+
+    /** A node with the default priority. */
+    public NodeView(
+            NodeId id, String ip, int port, int tlsPort, int busPort, String hostname, String humanName, String zone, String shard,
+            Set<NodeFlag> flags, @Nullable NodeId primary, long pingSentMs, long pongReceivedMs, long configEpoch, boolean linked,
+            long offset, ClientPorts clientPorts) {
+        this(id, ip, port, tlsPort, busPort, hostname, humanName, zone, shard, flags, primary, pingSentMs, pongReceivedMs, configEpoch,
+                linked, offset, clientPorts, ReplicaPriority.DEFAULT);
+    }
 
     /** A node whose clients use the same ports as other nodes. */
     public NodeView(

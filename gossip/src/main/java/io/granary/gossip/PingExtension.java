@@ -10,6 +10,9 @@ public sealed interface PingExtension {
     /** The availability zone of the sender. */
     record Zone(String name) implements PingExtension {}
 
+    /** The {@link ReplicaPriority} of the sender, unless it is the default. Only Granary nodes exchange this. */
+    record Priority(int value) implements PingExtension {}
+
     /** One of the {@link ClientPorts} of the sender. */
     record ClientPort(boolean tls, int port) implements PingExtension {}
 

@@ -12,10 +12,19 @@ package io.granary.gossip;
  * @param pingPeriodMs repl-ping-replica-period in milliseconds: a healthy primary may be silent to its replica for this time
  * @param writeQuorum cluster-write-quorum: whether a replica may lead only if it has all acknowledged writes
  * @param preferredZone cluster-preferred-zone: where primaries should run; empty for no preference
+ * @param priority replica-priority: see {@link ReplicaPriority}
  */
 public record ReplicaSettings(
         long validityFactor, boolean noFailover, int migrationBarrier, boolean allowMigration, long pingPeriodMs,
-        boolean writeQuorum, String preferredZone) {
+        boolean writeQuorum, String preferredZone, int priority) {
+
+    /** With the default priority. */
+    public ReplicaSettings(
+            long validityFactor, boolean noFailover, int migrationBarrier, boolean allowMigration, long pingPeriodMs,
+            boolean writeQuorum, String preferredZone) {
+        this(validityFactor, noFailover, migrationBarrier, allowMigration, pingPeriodMs, writeQuorum, preferredZone,
+                ReplicaPriority.DEFAULT);
+    }
 
     /** Without a write quorum and a preferred zone. */
     public ReplicaSettings(

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>WHICH REPLICA STANDS. The replica with the most data should win, and the votes should not be split. In Redis each
  * replica waits half a second or more, plus a second for each replica that it believes to be ahead, by offsets that may be
  * seconds old. Here the replicas compare before they stand: each asks its siblings for their offsets (a pong carries it).
- * The replica that is first by offset, then by the preferred zone, then by name, asks for votes at once, one round trip after it heard of the failure.
+ * The replica that is first by {@link ElectionRank} asks for votes at once, one round trip after it heard of the failure.
  * A replica that is behind waits {@link ElectionRank#RANK_MS} for each one ahead of it. It waits longer for a redis-server or Valkey
  * node, which waits that long itself. Normally the election is over by then. A sibling that does not answer within {@link
  * #CENSUS_MS} is judged by its last message.

@@ -1,6 +1,7 @@
 package io.granary.gossip.failover;
 
 import io.granary.gossip.NodeFlag;
+import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Node;
 
@@ -91,8 +92,11 @@ final class ElectionRank {
                 && (node.offset > me.offset || node.offset == me.offset && comesFirst(node, me));
     }
 
-    /** Of two replicas with equal data, one in the preferred zone is first, otherwise the one with the smaller ID. */
+    /** Of two replicas with equal data, the priority decides which is first, then the preferred zone, then the smaller ID. */
     private boolean comesFirst(Node node, Node other) {
+        if (node.priority != other.priority) {
+            return ReplicaPriority.rank(node.priority) < ReplicaPriority.rank(other.priority);
+        }
         String preferred = state.settings.replicas().preferredZone();
         boolean differ = !preferred.isEmpty() && node.zone.equals(preferred) != other.zone.equals(preferred);
         return differ ? node.zone.equals(preferred) : node.id.compareTo(other.id) < 0;

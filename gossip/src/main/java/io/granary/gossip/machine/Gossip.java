@@ -398,6 +398,7 @@ public final class Gossip {
         me.hostname = settings.hostname();
         me.humanName = settings.humanName();
         me.zone = settings.zone();
+        me.priority = settings.replicas().priority();
         me.clientPorts = settings.clientPorts();
         if (!settings.announceIp().isEmpty() || announced) {
             me.ip = settings.announceIp();

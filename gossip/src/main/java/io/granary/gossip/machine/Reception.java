@@ -8,8 +8,9 @@ import io.granary.gossip.MessageType;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.Output;
 import io.granary.gossip.PingExtension;
-import io.granary.gossip.SlotGrant;
+import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.ReplicationStatus;
+import io.granary.gossip.SlotGrant;
 import io.granary.gossip.failover.Election;
 import io.granary.gossip.failover.Epochs;
 import io.granary.gossip.failover.FailoverSafety;
@@ -347,6 +348,7 @@ final class Reception {
         String hostname = "";
         String humanName = "";
         String zone = "";
+        int priority = ReplicaPriority.DEFAULT;
         ClientPorts clientPorts = ClientPorts.NONE;
         String shard = sender.shard();
         String eventInterest = "";
@@ -356,6 +358,7 @@ final class Reception {
                 case PingExtension.Hostname named -> hostname = named.name();
                 case PingExtension.HumanName named -> humanName = named.name();
                 case PingExtension.Zone told -> zone = told.name();
+                case PingExtension.Priority told -> priority = told.value();
                 case PingExtension.ClientPort told -> clientPorts = clientPorts.with(told.tls(), told.port());
                 case PingExtension.ShardId told -> {
                     shard = told.id();
@@ -376,10 +379,11 @@ final class Reception {
         sender.eventInterest = eventInterest;
         sender.sharedVersion = sharedVersion;
         if (!hostname.equals(sender.hostname) || !humanName.equals(sender.humanName) || !zone.equals(sender.zone)
-                || !clientPorts.isSame(sender.clientPorts) || sender.shard(shard)) {
+                || priority != sender.priority || !clientPorts.isSame(sender.clientPorts) || sender.shard(shard)) {
             sender.hostname = hostname;
             sender.humanName = humanName;
             sender.zone = zone;
+            sender.priority = priority;
             sender.clientPorts = clientPorts;
             sender.shard(shard);
             state.learned(false);

@@ -135,7 +135,8 @@ final class Views {
                 configEpoch,
                 linked,
                 node.offset,
-                node.clientPorts);
+                node.clientPorts,
+                node.priority);
     }
 
     /** Whether a view still matches the node's own data and the time of its last message. */
@@ -144,6 +145,7 @@ final class Views {
                 && view.pingSentMs() == node.pingSentMs
                 && view.offset() == node.offset
                 && view.id() == node.id
+                && view.priority() == node.priority
                 && view.port() == node.port
                 && view.tlsPort() == node.tlsPort
                 && view.busPort() == node.busPort

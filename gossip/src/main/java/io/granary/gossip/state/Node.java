@@ -4,6 +4,7 @@ import io.granary.gossip.BusHeader;
 import io.granary.gossip.ClientPorts;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
+import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.slots.SlotSet;
 import java.util.EnumSet;
@@ -34,6 +35,8 @@ public final class Node {
 
     /** Its availability zone, empty when unknown. */
     public String zone = "";
+
+    public int priority = ReplicaPriority.DEFAULT;
 
     /** Its primary, null for a primary and for a replica whose primary is not known. */
     public @Nullable Node primary;

@@ -2,6 +2,7 @@ package io.granary.gossip.state;
 
 import io.granary.gossip.ClientPorts;
 import io.granary.gossip.PingExtension;
+import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.SlotGrant;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,6 +53,9 @@ final class PingExtensions {
         }
         if (receiver != null && receiver.readsValkeyExtensions) {
             addThoseOfValkey(extensions);
+        }
+        if (state.myself.priority != ReplicaPriority.DEFAULT && receiver != null && receiver.newest != null) {
+            extensions.add(new PingExtension.Priority(state.myself.priority));
         }
         if (!wantedEvents.isEmpty() && receiver != null && receiver.newest != null) {
             extensions.add(new PingExtension.EventInterest(wantedEvents));

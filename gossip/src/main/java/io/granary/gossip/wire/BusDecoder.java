@@ -233,6 +233,10 @@ public final class BusDecoder {
                 String name = text(in, from, to);
                 return Names.isZone(name) ? new PingExtension.Zone(name) : null;
             }
+            case BusLayout.PRIORITY -> {
+                atLeast(Integer.BYTES, from, to);
+                return in.getInt(from) < 0 ? null : new PingExtension.Priority(in.getInt(from));
+            }
             case BusLayout.CLIENT_PORT, BusLayout.CLIENT_TLS_PORT -> {
                 atLeast(Short.BYTES, from, to);
                 return new PingExtension.ClientPort(type == BusLayout.CLIENT_TLS_PORT, unsigned(in, from));

@@ -75,6 +75,7 @@ public final class BusEncoder {
             case PingExtension.Hostname hostname -> hostname.name().length() + 1;
             case PingExtension.HumanName humanName -> humanName.name().length() + 1;
             case PingExtension.Zone zone -> zone.name().length() + 1;
+            case PingExtension.Priority _ -> Integer.BYTES;
             case PingExtension.ClientPort _ -> Short.BYTES;
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE_BYTES;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID_BYTES;
@@ -153,6 +154,7 @@ public final class BusEncoder {
                 case PingExtension.Hostname hostname -> putText(out, hostname.name());
                 case PingExtension.HumanName humanName -> putText(out, humanName.name());
                 case PingExtension.Zone zone -> putText(out, zone.name());
+                case PingExtension.Priority told -> out.putInt(told.value());
                 case PingExtension.ClientPort told -> out.putShort((short) told.port());
                 case PingExtension.ForgottenNode forgotten -> {
                     putText(out, forgotten.id().hex());
@@ -193,6 +195,7 @@ public final class BusEncoder {
             case PingExtension.Hostname _ -> BusLayout.HOSTNAME;
             case PingExtension.HumanName _ -> BusLayout.HUMAN_NAME;
             case PingExtension.Zone _ -> BusLayout.ZONE;
+            case PingExtension.Priority _ -> BusLayout.PRIORITY;
             case PingExtension.ClientPort told -> told.tls() ? BusLayout.CLIENT_TLS_PORT : BusLayout.CLIENT_PORT;
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID;

@@ -105,6 +105,9 @@ final class BusLayout {
      */
     static final int GRANTED = 0x4772;
 
+    /** The extension contains {@code replica-priority} in four bytes. */
+    static final int PRIORITY = 0x4790;
+
     /** "Gs". The extension contains the length of the text, and the text. */
     static final int EVENT_INTEREST = 0x4773;
 

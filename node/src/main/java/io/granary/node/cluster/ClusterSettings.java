@@ -23,7 +23,7 @@ final class ClusterSettings {
             "port", "tls-port", "cluster-node-timeout",
             "cluster-announce-port", "cluster-announce-tls-port", "cluster-announce-bus-port",
             "cluster-announce-client-port", "cluster-announce-client-tls-port",
-            "cluster-replica-validity-factor", "cluster-migration-barrier", "repl-ping-replica-period");
+            "cluster-replica-validity-factor", "cluster-migration-barrier", "repl-ping-replica-period", "replica-priority");
     private static final List<String> FLAGS = List.of(
             "cluster-require-full-coverage", "cluster-replica-no-failover", "cluster-allow-replica-migration", "tls-cluster",
             "tls-replication");
@@ -70,7 +70,8 @@ final class ClusterSettings {
                 flag("cluster-allow-replica-migration"),
                 TimeUnit.SECONDS.toMillis(number("repl-ping-replica-period")),
                 !configuration.choice("cluster-write-quorum").is("no"),
-                text("cluster-preferred-zone"));
+                text("cluster-preferred-zone"),
+                (int) number("replica-priority"));
     }
 
     /** Adds a listener that is called when one of the settings in {@link #gossip} has changed. */

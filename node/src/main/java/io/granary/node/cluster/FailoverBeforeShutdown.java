@@ -2,6 +2,7 @@ package io.granary.node.cluster;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeView;
+import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.WriteQuorum;
 import io.granary.node.config.TextSetting;
 import io.granary.node.log.NodeLog;
@@ -87,9 +88,10 @@ public final class FailoverBeforeShutdown {
     }
 
     /**
-     * The replicas that can take over, the best one first. Unless its data are far behind, one in the preferred zone comes first, and then one
-     * in the zone with the fewest primaries: if a zone is lost, most primaries have to be elsewhere. A replica that would evict keys or
-     * refuse writes comes last. It still takes over if no other one does, because it would be elected in any case.
+     * The replicas that can take over, the best one first. Unless its data are far behind, the priority decides, then the preferred zone,
+     * and then the zone with the fewest primaries: if a zone is lost, most primaries have to be elsewhere. A replica with the priority 0,
+     * or one that would evict keys or refuse writes, comes last. It still takes over if no other one does, because it would be elected in
+     * any case.
      */
     private List<ReplicaLink> candidates() {
         List<ReplicaLink> online = replicas.links().stream().filter(ReplicaLink::isOnline).toList();
@@ -98,7 +100,9 @@ public final class FailoverBeforeShutdown {
         long needed = dataBytes.getAsLong();
         return online.stream().sorted(Comparator
                 .comparing((ReplicaLink link) -> link.maxMemory() > 0 && link.maxMemory() < needed)
+                .thenComparing(link -> priority(link) == ReplicaPriority.NEVER)
                 .thenComparing(link -> newest - link.ackedOffset() > LAG_BYTES)
+                .thenComparingInt(this::priority)
                 .thenComparing(link -> preferred.isEmpty() || !zone(link).equals(preferred))
                 .thenComparingLong(link -> primariesIn(zone(link)))
                 .thenComparing(Comparator.comparingLong(ReplicaLink::ackedOffset).reversed())).toList();
@@ -107,6 +111,11 @@ public final class FailoverBeforeShutdown {
     private @Nullable NodeView node(ReplicaLink link) {
         WriteQuorum.Follower identity = link.identity();
         return identity == null ? null : view.get().node(identity.node());
+    }
+
+    private int priority(ReplicaLink link) {
+        NodeView node = node(link);
+        return node == null ? ReplicaPriority.DEFAULT : node.priority();
     }
 
     private String zone(ReplicaLink link) {

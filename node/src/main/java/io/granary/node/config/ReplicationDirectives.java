@@ -49,7 +49,8 @@ final class ReplicationDirectives {
             number("repl-backlog-ttl", 0, Long.MAX_VALUE, 3600,
                     "Seconds without replicas after which the primary frees the backlog; 0 for never. A site of a pair keeps it.").effective(),
             number("replica-priority", 0, Integer.MAX_VALUE, 100,
-                    "The priority of a replica for Sentinel. The lowest number is promoted first, and 0 never.")
+                    "Which replica takes over: the lowest number first, unless another one has newer data. With 0, a replica takes over "
+                            + "only if an operator names it, or if no other one can replace a primary that ends.")
                     .alias("slave-priority").effective().ofNode(),
             number("replica-warmup-delay", 0, Integer.MAX_VALUE, 300, "A directive of Granary 0.2.").fixed(),
             number("min-replicas-to-write", 0, Integer.MAX_VALUE, 0,

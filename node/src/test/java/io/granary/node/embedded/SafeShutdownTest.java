@@ -89,6 +89,21 @@ final class SafeShutdownTest {
         }
     }
 
+    @Simulated
+    void theLowestPriorityExceptZeroComesFirst() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(1, 3, "--cluster-preferred-zone", "near");
+                Connection never = Connection.to(cluster.node(1).port());
+                Connection best = Connection.to(cluster.node(3).port())) {
+            move(cluster.node(2), "near");
+            never.ask("CONFIG", "SET", "replica-priority", "0");
+            best.ask("CONFIG", "SET", "replica-priority", "7");
+            await().until(() -> cluster.node(0).view().nodes().stream()
+                    .filter(node -> node.priority() < 100 || node.zone().equals("near")).count() == 3);
+            assertThat(cluster.node(0).concludes("failover nosave")).isTrue();
+            assertThat(cluster.node(3).view().myself().isPrimary()).isTrue();
+        }
+    }
+
     private static void move(EmbeddedNode node, String zone) throws IOException {
         try (Connection client = Connection.to(node.port())) {
             assertThat(client.ask("CONFIG", "SET", "availability-zone", zone).text()).isEqualTo("OK");

@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
+import io.granary.gossip.ReplicaPriority;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnection;
@@ -58,7 +59,8 @@ final class Failovers {
         }
         List<NodeView> replicas = view.replicasOf(owner.id()).stream()
                 .filter(node -> (node.linked() || node.is(NodeFlag.MYSELF)) && !Outlook.isSilent(node) && !node.is(NodeFlag.NOFAILOVER))
-                .sorted(Comparator.comparingLong(NodeView::offset).reversed()).toList();
+                .filter(node -> node.priority() != ReplicaPriority.NEVER)
+                .sorted(Comparator.comparingInt(NodeView::priority).thenComparing(NodeView::offset, Comparator.reverseOrder())).toList();
         if (replicas.isEmpty()) {
             throw new CommandException(NO_REPLICA);
         }
