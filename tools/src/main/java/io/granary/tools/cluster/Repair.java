@@ -45,7 +45,7 @@ public final class Repair {
             switch (step) {
                 case RepairStep.Promote promote -> attempt(() -> promote(promote, deadline));
                 case RepairStep.Forget forget -> attempt(() -> forget(forget, deadline));
-                case RepairStep.Cover cover -> attempt(() -> cover(cover, deadline));
+                case RepairStep.Cover cover -> attempt(() -> assign(cover.slots(), cover.owner()));
                 case RepairStep.Settle settle -> attempt(() -> settle(settle, deadline));
                 case RepairStep.Finish finish -> finish(finish, deadline);
                 case RepairStep.Collect collect -> eachSlot(collect.slots(), deadline, slot -> collect(slot, collect));
@@ -120,36 +120,14 @@ public final class Repair {
         }
     }
 
-    /** The owner first gets the slots of its own hand-over, if any. Those of a lost primary need a new epoch, so the hand-over must end. */
-    private void cover(RepairStep.Cover cover, Deadline deadline) throws IOException {
-        NodeReport owner = cover.owner();
-        SlotSet granted = cover.slots().and(OpenHandOvers.slotsAt(owner, links.access()));
-        if (!granted.isEmpty()) {
-            assign(granted, owner);
-        }
-        if (!survey.lostOwners().isEmpty() && !deadline.await(() -> OpenHandOvers.slotsAt(owner, links.access()).isEmpty())) {
-            throw new IOException(owner.address() + " cannot take slots yet, because a move of its own slots has not ended");
-        }
-        assign(cover.slots(), owner);
-    }
-
     /**
      * Assigns the slots to their new owner in one transaction. This node may still see a dead node as the owner. So it gets a
      * higher epoch than the dead node before others hear of its claim. Other nodes would answer a lower claim with the claim of
      * the dead node, and the new owner would give up the slots.
      */
-    private void assign(SlotSet wanted, NodeReport owner) throws IOException {
-        // since the plan was made, a hand-over may have ended, or a promoted replica may have brought slots that no other node knew of
-        SlotSet slots = wanted.minus(survey.again(links.access()).covered());
-        if (slots.isEmpty()) {
-            return;
-        }
-        NodeReport now = NodeReport.of(owner.address(), links.access());
-        if (now.reachable() && !now.isPrimary()) {
-            throw new IOException(owner.address() + " is a replica now, and gets no slots; run granary fix again");
-        }
+    private void assign(SlotSet slots, NodeReport owner) throws IOException {
         SlotSet others = SlotSet.EMPTY;
-        for (NodeEntry entry : now.known()) {
+        for (NodeEntry entry : owner.known()) {
             others = others.plus(SlotSet.of(entry.slots()).and(slots));
         }
         links.require(owner, "MULTI");
@@ -225,7 +203,7 @@ public final class Repair {
     private void send(int slot, NodeReport holder, NodeReport owner) throws IOException {
         links.require(holder, "CLUSTER", "SETSLOT", slot, "NODE", owner.id());
         links.require(holder, "CLUSTER", "SETSLOT", slot, "IMPORTING", owner.id());
-        moves.moveKeys(slot, holder, owner);
+        moves.returnKeys(slot, holder, owner);
         close(slot, holder);
     }
 

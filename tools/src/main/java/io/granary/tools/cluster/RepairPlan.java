@@ -15,14 +15,16 @@ import java.util.Map;
  *
  * <p>A primary that is down is replaced by its best running replica, if it has one. An open hand-over of slots may wait for the answer or
  * the vote of a lost primary, and neither side takes other slots meanwhile. So the cluster then forgets these primaries, and the
- * nodes decide the hand-over themselves. Each other slot that is in question (without an owner, with several, or open somewhere) is looked at by itself:
+ * nodes decide the hand-over themselves. Both change the owners, so the other steps of such a plan are only a forecast.
+ *
+ * <p>Each other slot that is in question (without an owner, with several, or open somewhere) is looked at by itself:
  *
  * <ol>
  *   <li>The owner of the slot is the node that claims it; if several nodes claim it, the one with the highest config epoch,
  *       because the others would lose the slot to this node anyway. A slot without an owner goes to the primary with most of its
  *       keys. If it has no keys, it goes to the primary with the fewest slots.
- *   <li>If the owner migrates the slot to a node that imports it from the owner, and the slot is open on no other node, the move
- *       is completed.
+ *   <li>If the owner migrates the slot to a node that imports it or has keys of it, and the slot is open on no other node, the
+ *       move is completed.
  *   <li>Otherwise all keys of the slot are collected at the owner, and the slot is closed everywhere.
  * </ol>
  *
@@ -80,8 +82,9 @@ public final class RepairPlan {
             if (replica == null) {
                 continue;
             }
-            // A source that has granted its last slots has no election, but its replica may have the last copy of their keys.
-            SlotSet rescued = slots.isEmpty() ? OpenHandOvers.slotsAt(replica, access).and(lostSlots()) : slots;
+            // A primary without slots has no election, but its replica may have the last copy of keys that were moving.
+            SlotSet rescued = !slots.isEmpty() ? slots
+                    : OpenHandOvers.slotsAt(replica, access).and(lostSlots()).plus(migratingTo(former, survey));
             if (!rescued.isEmpty()) {
                 Manner manner = majority && !slots.isEmpty() ? Manner.FORCE : Manner.TAKEOVER;
                 grouped.put(new RepairStep.Promote(NO_SLOTS, former, replica, manner), rescued);
@@ -92,6 +95,13 @@ public final class RepairPlan {
         return inherited;
     }
 
+    /** The slots that running owners move to a primary key by key. */
+    public static SlotSet migratingTo(NodeReport target, Survey survey) {
+        return !target.hasEntry() || !target.self().isPrimary() ? NO_SLOTS : SlotSet.of(survey.primaries().stream()
+                .flatMap(owner -> owner.self().open().stream().filter(open -> owner.slots().contains(open.slot())))
+                .filter(open -> !open.importing() && open.peerId().equals(target.id())).mapToInt(OpenSlot::slot));
+    }
+
     private SlotSet lostSlots() {
         return survey.lostOwners().stream().map(NodeReport::slots).reduce(SlotSet.EMPTY, SlotSet::plus).minus(survey.covered());
     }
@@ -100,17 +110,13 @@ public final class RepairPlan {
     private SlotSet handOvers(SlotSet inherited, Access access) throws IOException {
         List<String> lost = survey.lostOwners().stream().map(NodeReport::id).toList();
         SlotSet undecided = SlotSet.EMPTY;
-        for (NodeReport primary : List.copyOf(load.keySet())) {
+        for (NodeReport primary : load.keySet()) {
             SlotSet slots = OpenHandOvers.slotsAt(primary, access);
             undecided = undecided.plus(slots);
             SlotSet free = slots.minus(survey.covered()).minus(inherited);
-            // A source takes the slots back when their owner is forgotten. But it may need an election for that, and so other slots.
-            if (!free.isEmpty() && (lost.isEmpty() || load.get(primary) == 0)) {
+            if (!free.isEmpty() && lost.isEmpty()) {
+                // their owner is forgotten, and this node has the keys
                 grouped.put(new RepairStep.Cover(NO_SLOTS, primary), free);
-                load.merge(primary, free.size(), Integer::sum);
-            } else if (!slots.isEmpty() && load.get(primary) == 0 && load.size() > 1) {
-                // a source that has granted its last slots becomes a replica when the hand-over ends
-                load.remove(primary);
             }
         }
         if (!undecided.isEmpty() && !lost.isEmpty()) {
@@ -175,11 +181,17 @@ public final class RepairPlan {
         return node.self().open().stream().filter(open -> open.slot() == slot).findFirst().orElse(null);
     }
 
-    /** The target of a move if the source and the target both report it, and the slot is open on no third node; else null. */
-    private static NodeReport targetOf(int slot, NodeReport owner, List<NodeReport> opened) {
+    /**
+     * The target of a move that is open on no third node, if the target reports it, too, or has keys; else null. To close the slot at the
+     * source first would hide these keys for a moment.
+     */
+    private NodeReport targetOf(int slot, NodeReport owner, List<NodeReport> opened) {
         OpenSlot out = open(owner, slot);
-        if (out == null || out.importing() || opened.size() != 2) {
+        if (out == null || out.importing() || opened.size() > 2) {
             return null;
+        }
+        if (opened.size() == 1) {
+            return holders(slot).stream().filter(holder -> holder.id().equals(out.peerId())).findAny().orElse(null);
         }
         NodeReport other = opened.get(opened.getFirst().equals(owner) ? 1 : 0);
         OpenSlot in = open(other, slot);

@@ -6,9 +6,10 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -28,7 +29,8 @@ public final class SlotMove {
      * just expired.
      */
     private static final int VANISHED_MAX = 1000;
-    private static final String MISSING = "0".repeat(40);
+    /** After so many keys with two values, the other keys of the slot stay where they are. */
+    private static final int CONFLICTS_MAX = 1000;
     /**
      * The errors of a source whose target refuses the keys permanently: their format is that of a newer server, or the target's
      * memory is full. Other error codes report a temporary state, such as LOADING.
@@ -68,14 +70,29 @@ public final class SlotMove {
         return keys;
     }
 
-    /**
-     * Sends the keys of a slot, but does not change its owner. The slot must be MIGRATING or IMPORTING on the source. The
-     * target must own the slot or be importing it.
-     */
+    /** Sends the keys of a MIGRATING slot from its owner to the node that imports it. */
     public long moveKeys(int slot, NodeReport source, NodeReport target) throws IOException {
+        return moveKeys(slot, new Ends(source, target, false));
+    }
+
+    /** Sends the keys of a slot to its owner, from a node on which it is IMPORTING. */
+    void returnKeys(int slot, NodeReport holder, NodeReport owner) throws IOException {
+        moveKeys(slot, new Ends(holder, owner, true));
+    }
+
+    /** @param targetServes whether clients use the target's copy of a key that both nodes have */
+    private record Ends(NodeReport source, NodeReport target, boolean targetServes) {}
+
+    private long moveKeys(int slot, Ends ends) throws IOException {
         long moved = 0;
-        for (int database : Databases.toMove(at(source))) {
-            moved += moveKeys(slot, database, source, target);
+        for (int database : Databases.toMove(at(ends.source))) {
+            Set<String> conflicts = new LinkedHashSet<>();
+            moved += moveKeys(slot, database, ends, conflicts);
+            if (!conflicts.isEmpty()) {
+                throw new IOException(ends.source.address() + " and " + ends.target.address() + " have different values of "
+                        + String.join(", ", conflicts) + "; remove the wrong one, or let --replace prefer the one of "
+                        + ends.source.address());
+            }
         }
         return moved;
     }
@@ -93,30 +110,32 @@ public final class SlotMove {
         return reply;
     }
 
-    private List<Frame> keysIn(int slot, int database, NodeReport node) throws IOException {
+    private List<Frame> keysIn(int slot, int database, NodeReport node, Set<String> except) throws IOException {
         try {
-            return call(node, database, "CLUSTER", "GETKEYSINSLOT", slot, style.pipeline).items();
+            return call(node, database, "CLUSTER", "GETKEYSINSLOT", slot, (long) style.pipeline + except.size()).items().stream()
+                    .filter(key -> !except.contains(key.text())).toList();
         } catch (ErrorReply refused) {
             throw new IOException("node " + node.address() + " refuses CLUSTER GETKEYSINSLOT: " + refused.getMessage(), refused);
         }
     }
 
-    private long moveKeys(int slot, int database, NodeReport source, NodeReport target) throws IOException {
+    /** @param conflicts gets the keys that stay, because the target has another value */
+    private long moveKeys(int slot, int database, Ends ends, Set<String> conflicts) throws IOException {
         long moved = 0;
         int vanished = 0;
         while (vanished < VANISHED_MAX) {
-            List<Frame> keys = keysIn(slot, database, source);
-            if (keys.isEmpty()) {
+            List<Frame> keys = keysIn(slot, database, ends.source, conflicts);
+            if (keys.isEmpty() || conflicts.size() >= CONFLICTS_MAX) {
                 return moved;
             }
-            if (send(keys, database, source, target)) {
+            if (send(keys, database, ends, conflicts)) {
                 moved += keys.size();
                 vanished = 0;
             } else {
                 vanished++;
             }
         }
-        throw new IOException("slot " + slot + " of " + source.address() + " does not get empty");
+        throw new IOException("slot " + slot + " of " + ends.source.address() + " does not get empty");
     }
 
     private void assign(int slot, NodeReport source, NodeReport target) throws IOException {
@@ -153,25 +172,40 @@ public final class SlotMove {
         }
     }
 
-    /** Whether there was anything to send. */
-    private boolean send(List<Frame> keys, int database, NodeReport source, NodeReport target) throws IOException {
+    /** Returns whether this was a step forward. */
+    private boolean send(List<Frame> keys, int database, Ends ends, Set<String> conflicts) throws IOException {
         try {
-            return migrate(keys, database, source, target, style.replace);
+            return migrate(keys, database, ends, style.replace);
         } catch (ErrorReply refused) {
             if (!refused.getMessage().contains("BUSYKEY")) {
-                String problem = "node " + source.address() + " cannot send to " + target.address() + ": " + refused.getMessage();
+                String problem = "node " + ends.source.address() + " cannot send to " + ends.target.address() + ": " + refused.getMessage();
                 throw REJECTION.matcher(refused.getMessage()).find()
                         ? new KeysRejectedException(problem, refused) : new IOException(problem, refused);
             }
-            requireSame(keys, database, source, target);
-            return migrate(keys, database, source, target, true);
+        }
+        DoubleKeys doubles = DoubleKeys.among(keys, database, ends.source, ends.target, links.access());
+        doubles.different().forEach(key -> conflicts.add(key.text()));
+        for (Frame key : doubles.equal()) {
+            keepServedCopy(key, database, ends);
+        }
+        return !doubles.equal().isEmpty() || !doubles.different().isEmpty();
+    }
+
+    /** A client may have changed that copy since the comparison. */
+    private void keepServedCopy(Frame key, int database, Ends ends) throws IOException {
+        if (!ends.targetServes) {
+            migrate(List.of(key), database, ends, true);
+            return;
+        }
+        List<Object[]> deletion = List.of(new Object[] {"ASKING"}, new Object[] {"DEL", ((Frame.Bulk) key).bytes()});
+        if (Databases.callAllIn(database, at(ends.source), deletion).getLast() instanceof ErrorFrame(String message)) {
+            throw new IOException("node " + ends.source.address() + " refuses DEL: " + message);
         }
     }
 
-    private boolean migrate(List<Frame> keys, int database, NodeReport source, NodeReport target, boolean replace)
-            throws IOException {
-        Object[] request = migration(keys, database, source, target, style.timeoutMs, replace, links.access());
-        return !call(source, database, request).text().equals("NOKEY");
+    private boolean migrate(List<Frame> keys, int database, Ends ends, boolean replace) throws IOException {
+        Object[] request = migration(keys, database, ends.source, ends.target, style.timeoutMs, replace, links.access());
+        return !call(ends.source, database, request).text().equals("NOKEY");
     }
 
     /** A request for MIGRATE, with which the source sends keys to the target. */
@@ -201,34 +235,5 @@ public final class SlotMove {
     private static Address asSeenBy(NodeReport source, NodeReport target) {
         return source.known().stream().filter(entry -> entry.id().equals(target.id()) && entry.address() != null)
                 .map(NodeEntry::address).findFirst().orElse(target.address());
-    }
-
-    /** Requires that keys which exist on both nodes have the same values. Then overwriting them loses nothing. */
-    private void requireSame(List<Frame> keys, int database, NodeReport source, NodeReport target) throws IOException {
-        List<String> here = digests(keys, database, source);
-        List<String> there = digests(keys, database, target);
-        List<String> different = new ArrayList<>();
-        for (int i = 0; i < keys.size(); i++) {
-            if (!there.get(i).equals(MISSING) && !here.get(i).equals(MISSING) && !here.get(i).equals(there.get(i))) {
-                different.add(keys.get(i).text());
-            }
-        }
-        if (!different.isEmpty()) {
-            throw new IOException(source.address() + " and " + target.address() + " have different values of "
-                    + String.join(", ", different) + "; remove the wrong one, or let --replace prefer the one of "
-                    + source.address());
-        }
-    }
-
-    private List<String> digests(List<Frame> keys, int database, NodeReport node) throws IOException {
-        List<Object> words = new ArrayList<>(List.of("DEBUG", "DIGEST-VALUE"));
-        keys.forEach(key -> words.add(key.text().getBytes(StandardCharsets.ISO_8859_1)));
-        try {
-            return call(node, database, words.toArray()).items().stream().map(Frame::text).toList();
-        } catch (ErrorReply refused) {
-            throw new IOException("the target has keys of the slot already, and " + node.address()
-                    + " does not let their values be compared (" + refused.getMessage() + "); --replace overwrites them",
-                    refused);
-        }
     }
 }

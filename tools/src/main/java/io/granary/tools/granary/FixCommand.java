@@ -9,12 +9,14 @@ import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.OpenHandOvers;
 import io.granary.tools.cluster.Repair;
 import io.granary.tools.cluster.RepairPlan;
 import io.granary.tools.cluster.RepairStep;
 import io.granary.tools.cluster.SlotMove;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +62,9 @@ final class FixCommand implements Callable<Integer> {
     @Mixin
     private ClusterOptions options = new ClusterOptions();
 
+    private final List<RepairStep> taken = new ArrayList<>();
+    private final List<String> failures = new ArrayList<>();
+
     @Override
     public Integer call() throws IOException {
         Screen screen = options.screen();
@@ -73,7 +78,8 @@ final class FixCommand implements Callable<Integer> {
         if (heard.isPresent()) {
             throw new ClusterUnhealthy(heard.get());
         }
-        if (steps.isEmpty()) {
+        boolean decided = steps.isEmpty() && awaitHandOvers(survey, Deadline.inMs(PATIENCE_MS));
+        if (decided) {
             screen.say("nothing is wrong with the slots");
         }
         SlotSet undecided = steps.stream().filter(RepairStep.Forget.class::isInstance).map(RepairStep::slots).findAny().orElse(SlotSet.EMPTY);
@@ -88,8 +94,8 @@ final class FixCommand implements Callable<Integer> {
             if (steps.isEmpty()) {
                 problems(survey).forEach(screen::say);
             }
-            screen.print(facts(steps, survey, List.of()));
-            return steps.isEmpty() && isOk(survey) ? ExitCode.OK : ExitCode.UNHEALTHY;
+            screen.print(facts(steps, survey, isOk(survey) && (decided || !steps.isEmpty())));
+            return decided && isOk(survey) ? ExitCode.OK : ExitCode.UNHEALTHY;
         }
         options.consent().require(screen, "Do this?");
         return repair(survey, steps);
@@ -114,10 +120,21 @@ final class FixCommand implements Callable<Integer> {
             reason = unreachablePrimaries ? hearsay(survey) : problems(survey).stream()
                     .filter(finding -> finding.urgency() == Finding.Urgency.OWNER_DOWN).map(Finding::withAdvice).findFirst();
         }
+        if (reason.isEmpty() && !unreachablePrimaries) {
+            reason = absentTarget(survey);
+        }
         if (reason.isPresent()) {
             throw new ClusterUnhealthy(reason.get());
         }
         return survey;
+    }
+
+    /** A primary without slots may have the only copy of the keys that have moved to it. */
+    private static Optional<String> absentTarget(Survey survey) {
+        return survey.reports().stream().filter(node -> !node.reachable() && !RepairPlan.migratingTo(node, survey).isEmpty()).findFirst()
+                .map(target -> target.address() + " may have keys of " + Checkup.slots(RepairPlan.migratingTo(target, survey))
+                        + ", but does not answer. Start it; if it is lost for good, run "
+                        + survey.command("fix", "--fix-with-unreachable-primaries"));
     }
 
     /**
@@ -147,22 +164,71 @@ final class FixCommand implements Callable<Integer> {
                         + " hears it, so it keeps its slots; nothing was changed")).findFirst();
     }
 
-    private Integer repair(Survey survey, List<RepairStep> steps) throws IOException {
-        Screen screen = options.screen();
+    /**
+     * Repairs in three stages: the nodes that are given up, the open hand-overs, and all other slots. Each stage changes owners and roles, so
+     * the next one has a plan of its own.
+     */
+    private Integer repair(Survey survey, List<RepairStep> accepted) throws IOException {
         Deadline deadline = options.deadline();
+        take(accepted.stream().filter(step -> !step.givenUp().isEmpty()).toList(), survey, deadline);
+        Survey now = surveyAgain(survey);
+        SlotSet undecided = OpenHandOvers.in(now, options.access());
+        boolean decided = true;
+        if (!undecided.isEmpty()) {
+            take(planFor(undecided, now), now, deadline);
+            decided = awaitHandOvers(now, deadline);
+            now = surveyAgain(survey);
+        }
+        take(planFor(SlotSet.ALL, now), now, deadline);
+        return report(afterwards(survey, failures.isEmpty() ? deadline : Deadline.inMs(PATIENCE_MS)), decided);
+    }
+
+    /** The operator has not given up a node that fails during the repair. */
+    private Survey surveyAgain(Survey first) throws IOException {
+        Survey now = surveyWithoutDoubt();
+        for (NodeReport down : now.down()) {
+            if (first.find(down.id()).filter(NodeReport::runs).isPresent()) {
+                throw new ClusterUnhealthy(down.address() + " has failed during the repair; run granary fix again");
+            }
+        }
+        return now;
+    }
+
+    /** The steps for some slots. They give up no further node, because the operator was not asked. */
+    private List<RepairStep> planFor(SlotSet slots, Survey survey) throws IOException {
+        return RepairPlan.of(survey, strayKeys, options.access()).stream()
+                .filter(step -> step.givenUp().isEmpty() && step.slots().intersects(slots))
+                .map(step -> step.of(step.slots().and(slots))).toList();
+    }
+
+    private void take(List<RepairStep> steps, Survey survey, Deadline deadline) throws IOException {
         SlotMove.Style usual = SlotMove.Style.USUAL;
         SlotMove.Style style = new SlotMove.Style(usual.timeoutMs(), usual.pipeline(), replace);
-        List<String> failures;
         try (Links links = new Links(options.access().waiting(style.timeoutMs() + PATIENCE_MS))) {
-            failures = new Repair(survey, links, style, text -> screen.say("... " + text)).run(steps, deadline);
+            failures.addAll(new Repair(survey, links, style, text -> options.screen().say("... " + text)).run(steps, deadline));
         }
-        Survey after = afterwards(survey, failures.isEmpty() ? deadline : Deadline.inMs(PATIENCE_MS));
+        taken.addAll(steps);
+    }
+
+    /** Waits until the nodes have decided their hand-overs. Names the slots and returns false if they do not. */
+    private boolean awaitHandOvers(Survey survey, Deadline deadline) throws IOException {
+        SlotSet open = deadline.await(() -> OpenHandOvers.in(survey, options.access()).isEmpty())
+                ? SlotSet.EMPTY : OpenHandOvers.in(survey, options.access());
+        if (!open.isEmpty()) {
+            options.screen().say(Checkup.slots(open) + " in an undecided move; " + survey.command("check", "") + " shows why it waits");
+        }
+        return open.isEmpty();
+    }
+
+    private int report(Survey after, boolean decided) throws IOException {
+        Screen screen = options.screen();
         List<Finding> problems = problems(after);
+        boolean ok = decided && isOk(after);
         failures.forEach(failure -> screen.warn("granary: " + failure));
         problems.forEach(finding -> screen.warn(finding.withAdvice()));
-        screen.print(facts(steps, after, failures));
-        screen.say(!isOk(after) ? screen.bad("The cluster is not ok") : screen.good(problems.isEmpty() ? "The cluster is ok" : "The slots are ok"));
-        return !isOk(after) ? ExitCode.UNHEALTHY : failures.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
+        screen.print(facts(taken, after, ok));
+        screen.say(!ok ? screen.bad("The cluster is not ok") : screen.good(problems.isEmpty() ? "The cluster is ok" : "The slots are ok"));
+        return !ok ? ExitCode.UNHEALTHY : failures.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
     }
 
     /** The cluster after all nodes agree, or after the deadline. Nodes that are down are not waited for. */
@@ -185,9 +251,9 @@ final class FixCommand implements Callable<Integer> {
         return Checkup.of(survey, 0).stream().noneMatch(Finding::isProblem);
     }
 
-    private Map<String, Object> facts(List<RepairStep> steps, Survey survey, List<String> failures) {
+    private Map<String, Object> facts(List<RepairStep> steps, Survey survey, boolean ok) {
         Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", isOk(survey));
+        facts.put("ok", ok);
         facts.put("dryRun", dryRun);
         facts.put("steps", steps.stream().map(FixCommand::facts).toList());
         facts.put("failures", failures);

@@ -9,6 +9,7 @@ import io.granary.tools.backup.Refusals;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
+import io.granary.tools.client.Payloads;
 import io.granary.tools.cluster.DataSample;
 import io.granary.tools.cluster.Demand;
 import io.granary.tools.cluster.InfoText;

@@ -7,6 +7,7 @@ import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
+import io.granary.tools.client.Payloads;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;

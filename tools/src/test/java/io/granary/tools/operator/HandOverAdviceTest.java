@@ -8,6 +8,7 @@ import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
 import io.granary.node.simulation.Simulation;
 import io.granary.slots.SlotSet;
+import io.granary.tools.granary.Run;
 import io.granary.tools.operator.Fault.Kind;
 import java.io.IOException;
 import java.time.Duration;
@@ -69,6 +70,18 @@ class HandOverAdviceTest extends WithOperator {
         SimulatedServer candidate = contestTheSource();
         site.lose(candidate, true);
         repairAndRequire(moved);
+    }
+
+    @Simulated
+    void fixNamesAHandOverThatOnlyWaits() throws IOException {
+        moveUntilTheGrant(Setting.PROMISE_ON_DISK, 3, 1);
+        target.disk().syncMs(60_000);
+
+        Run fix = operator.ask("fix");
+
+        target.disk().syncMs(0);
+        assertThat(fix.out()).doesNotContain("nothing is wrong").contains("3 slots (1-3) in an undecided move");
+        assertThat(fix.code()).isEqualTo(3);
     }
 
     /** Seeds in a row take turns with the moments and the machines. */

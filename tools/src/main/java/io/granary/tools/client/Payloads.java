@@ -1,11 +1,7 @@
-package io.granary.tools.importing;
+package io.granary.tools.client;
 
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.packed.NativeBytes;
-import io.granary.tools.client.Access;
-import io.granary.tools.client.Address;
-import io.granary.tools.client.ErrorReply;
-import io.granary.tools.client.SyncConnection;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -14,22 +10,23 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** Reads the values of keys as payloads of DUMP. A payload is never in the heap as a whole. For one thread. */
-final class Payloads implements AutoCloseable {
+public final class Payloads implements AutoCloseable {
 
     /** The payload of a missing key. */
-    static final long NONE = -1;
+    public static final long NONE = -1;
     private static final byte[] DUMP = "DUMP".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] PTTL = "PTTL".getBytes(StandardCharsets.US_ASCII);
     private static final int LINE_END_BYTES = 2;
 
     private final SyncConnection connection;
     private int database;
 
-    Payloads(Address server, Access access) throws IOException {
+    public Payloads(Address server, Access access) throws IOException {
         connection = new SyncConnection(server, access);
     }
 
     /** Uses a standalone server inside a cluster from now on. */
-    void useStandaloneServer(int server, Access access) throws IOException {
+    public void useStandaloneServer(int server, Access access) throws IOException {
         require(server == 0 ? connection.ask("CLUSTER", "STANDALONE", "1", "127.0.0.1:0", "no")
                 : connection.ask("CLUSTER", "STANDALONE", "2", Integer.toString(server), "127.0.0.1:0", "no"));
         if (access.password() != null) {
@@ -38,7 +35,7 @@ final class Payloads implements AutoCloseable {
         }
     }
 
-    void select(int index) throws IOException {
+    public void select(int index) throws IOException {
         if (index != database) {
             require(connection.ask("SELECT", Integer.toString(index)));
             database = index;
@@ -53,14 +50,14 @@ final class Payloads implements AutoCloseable {
     }
 
     /** Asks for values. */
-    void request(List<byte[]> keys) throws IOException {
+    public void request(List<byte[]> keys) throws IOException {
         ByteArrayOutputStream requests = new ByteArrayOutputStream();
         keys.forEach(key -> requests.writeBytes(RequestEncoder.encode(DUMP, key)));
         connection.say(requests.toByteArray());
     }
 
     /** The length of the next payload, or {@link #NONE}. If there is a payload, {@link #copy} must follow. */
-    long next() throws IOException {
+    public long next() throws IOException {
         String header = require(connection.line());
         if (!header.matches("\\$(-1|\\d{1,18})")) {
             throw new IOException("the server answers DUMP with something else than a value");
@@ -69,18 +66,42 @@ final class Payloads implements AutoCloseable {
     }
 
     /** Passes on the payload whose length {@link #next} has returned. */
-    void copy(long length, OutputStream out) throws IOException {
+    public void copy(long length, OutputStream out) throws IOException {
         connection.copy(length, out);
         connection.copy(LINE_END_BYTES, OutputStream.nullOutputStream());
     }
 
     /** Reads the next payload into memory outside of the heap. Returns false if there is no such key. */
-    boolean read(NativeBytes into) throws IOException {
+    public boolean read(NativeBytes into) throws IOException {
         long length = next();
         if (length != NONE) {
             copy(length, Channels.newOutputStream(into.asChannel()));
         }
         return length != NONE;
+    }
+
+    /** Reads a key at either side of a move key by key. Returns false if this side does not have it. */
+    public boolean readInOpenSlot(byte[] key, NativeBytes into) throws IOException {
+        sayAsking(DUMP, key);
+        try {
+            return read(into);
+        } catch (ErrorReply refused) {
+            if (String.valueOf(refused.getMessage()).startsWith("ASK ")) {
+                return false;
+            }
+            throw refused;
+        }
+    }
+
+    /** Whether this side of a move key by key has the key, and without an expiry. */
+    public boolean persistsInOpenSlot(byte[] key) throws IOException {
+        sayAsking(PTTL, key);
+        return connection.line().equals(":-1");
+    }
+
+    private void sayAsking(byte[] command, byte[] key) throws IOException {
+        require(connection.ask("ASKING"));
+        connection.say(RequestEncoder.encode(command, key));
     }
 
     @Override
