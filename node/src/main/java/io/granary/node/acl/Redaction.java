@@ -13,7 +13,7 @@ public final class Redaction {
 
     private static final Set<String> SECRET_DIRECTIVES =
             Set.of("requirepass", "masterauth", "primaryauth", "masteruser", "primaryuser", "tls-key-file-pass",
-                    "tls-client-key-file-pass", "sentinel-requirepass");
+                    "tls-client-key-file-pass", "sentinel-requirepass", "cluster-bus-secret");
 
     /** The first words of the commands that {@link #of} knows. */
     private static final List<String> WITH_SECRETS = List.of("AUTH", "ACL", "CLUSTER", "HELLO", "MIGRATE", "CONFIG", "COMMAND");
@@ -91,6 +91,10 @@ public final class Redaction {
     private static BitSet ofConfigSet(Request request) {
         BitSet secret = new BitSet(request.count());
         for (int i = 2; i + 1 < request.count(); i += 2) {
+            if (request.is(i, "CLUSTER-BUS-SECRET")) {
+                // without quotes, the second secret is an argument of its own
+                secret.set(i + 2);
+            }
             if (SECRET_DIRECTIVES.contains(request.toText(i).toLowerCase(Locale.ROOT))) {
                 secret.set(i + 1);
             }

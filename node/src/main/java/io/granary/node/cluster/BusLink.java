@@ -25,6 +25,7 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
     private final ClusterBus bus;
     private final long number;
     private final boolean inbound;
+    private final LinkGate gate;
     private final FrameReader reader = new FrameReader();
     /** Reads frames from the stream that the pieces of long messages form; null before the first piece. */
     private @Nullable FrameReader pieces;
@@ -35,13 +36,20 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
     private Channel channel;
     private @Nullable NodeId peer;
     private boolean known;
+    private boolean opened;
     private boolean closed;
     private long heardNanos;
 
-    BusLink(ClusterBus bus, long number, boolean inbound) {
+    BusLink(ClusterBus bus, long number, boolean inbound, LinkGate gate) {
         this.bus = bus;
         this.number = number;
         this.inbound = inbound;
+        this.gate = gate;
+    }
+
+    /** The handler that comes before this one. */
+    LinkGate gate() {
+        return gate;
     }
 
     long number() {
@@ -86,7 +94,7 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
     }
 
     boolean isUp() {
-        return channel != null && channel.isActive();
+        return opened && channel.isActive();
     }
 
     String localIp() {
@@ -132,6 +140,7 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
     /** Closes the link without telling the gossip machine, which has asked for it. */
     void close() {
         closed = true;
+        gate.close();
         messages.close();
         if (channel != null) {
             channel.close();
@@ -152,6 +161,7 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
         if (closed) {
             context.close();
         } else {
+            opened = true;
             bus.opened(this);
         }
     }

@@ -56,6 +56,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     private final boolean enabled;
     private final Endpoints endpoints;
     private final LongSetting sendLimit;
+    private final BusGuard guard;
     /** Null until this node has started. */
     private @Nullable ClusterReplication replication;
     /** These four are null if cluster mode is disabled. */
@@ -101,6 +102,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         setSlot = new SetSlotCommand(this, log, threads);
         scan = new ClusterScanCommand(this, random);
         sendLimit = configuration.number("cluster-link-sendbuf-limit");
+        guard = new BusGuard(configuration, this::view, clock, log);
         if (!enabled) {
             driver = null;
             events = EventForwarding.NONE;
@@ -116,7 +118,8 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         loadedSlots = new LoadedSlots(keyspace, this, unfinished::contains, log);
         driver = new GossipDriver(
                 settings.gossip(), settings.nodesFile(), dataFiles(configuration), disk, random, clock,
-                new SourceAddress(configuration), network, tls, protection, lostSlots::drop, unfinished, broken, pubsub, log, threads);
+                new SourceAddress(configuration), network, tls, protection, guard,
+                lostSlots::drop, unfinished, broken, pubsub, log, threads);
         events = driver.forwardEvents(configuration.flag("cluster-keyspace-events"), pubsub);
         settings.onChange(() -> driver.reconfigure(settings.gossip()));
         sendLimit.onChange(() -> driver.sendLimit(sendLimit.value()));
@@ -135,6 +138,10 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     /** Deletes the keys of slots that this node does not own; null if cluster mode is disabled. */
     public @Nullable LostSlots lostSlots() {
         return lostSlots;
+    }
+
+    BusGuard guard() {
+        return guard;
     }
 
     /** Forwards keyspace events to the other nodes. */

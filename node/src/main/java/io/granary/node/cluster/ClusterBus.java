@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -88,6 +89,7 @@ final class ClusterBus {
     private final PeerNetwork network;
     private final NodeTls tls;
     private final PeerProtection protection;
+    private final BusGuard guard;
     private final Complaints complaints;
     private final NodeLog log;
     private final NodeThreads threads;
@@ -100,7 +102,7 @@ final class ClusterBus {
     private volatile int linkCount;
     private final AtomicLong sendLimitExceeded = new AtomicLong();
 
-    ClusterBus(Listener listener, SourceAddress source, PeerNetwork network, NodeTls tls, PeerProtection protection,
+    ClusterBus(Listener listener, SourceAddress source, PeerNetwork network, NodeTls tls, PeerProtection protection, BusGuard guard,
             Complaints complaints, NodeLog log, NodeThreads threads) {
         this.threads = threads;
         this.transport = BusTransport.best(threads.forEventLoops("bus"));
@@ -111,6 +113,7 @@ final class ClusterBus {
         this.network = network;
         this.tls = tls;
         this.protection = protection;
+        this.guard = guard;
         this.complaints = complaints;
         this.log = log;
     }
@@ -134,6 +137,18 @@ final class ClusterBus {
         }
         if (listeners.isEmpty()) {
             throw new BindException("No bind address is configured, but it is required for the Cluster bus.");
+        }
+        guard.start(listeners.stream().allMatch(each -> ((InetSocketAddress) each.localAddress()).getAddress().isLoopbackAddress()),
+                this::dropOutdated);
+    }
+
+    /** Closes the links that have not proven what {@code cluster-bus-secret} demands now. Members connect again. From any thread. */
+    private void dropOutdated() {
+        try {
+            thread.execute(() -> links.values().stream().filter(link -> !link.gate().isCurrent()).toList()
+                    .forEach(link -> drop(link, false)));
+        } catch (RejectedExecutionException _) {
+            // the node stops
         }
     }
 
@@ -177,28 +192,29 @@ final class ClusterBus {
         return new ChannelInitializer<SocketChannel>() {
             @Override
             protected void initChannel(SocketChannel channel) {
-                String objection = protection.againstLink(channel.remoteAddress().getAddress(), tls.forCluster());
+                boolean authenticated = tls.forCluster() || !guard.secrets().optional();
+                String objection = protection.againstLink(channel.remoteAddress().getAddress(), authenticated);
                 if (objection != null) {
                     complaints.add("Link of the Cluster bus from " + channel.remoteAddress() + " refused: " + objection);
                     channel.pipeline().addLast(new RefusedConnection("-" + objection, REFUSED_MS));
                     return;
                 }
                 // numbers are given out and links kept on the bus's thread, which this is
-                BusLink link = new BusLink(ClusterBus.this, --lastAccepted, true);
+                BusLink link = new BusLink(ClusterBus.this, --lastAccepted, true, new LinkGate(guard, null, complaints));
                 links.put(link.number(), link);
                 linkCount = links.size();
                 if (tls.forCluster()) {
                     tls.acceptPeer(channel, cause -> complaints.add("Error accepting cluster node connection from "
                             + channel.remoteAddress() + ": " + cause.getMessage()));
                 }
-                channel.pipeline().addLast(link);
+                channel.pipeline().addLast(link.gate(), link);
             }
         };
     }
 
     /** Connects to a peer. The listener is told the result. A host name is resolved on another thread, because that may take long. */
     void connect(long number, String host, int port) {
-        BusLink link = new BusLink(this, number, false);
+        BusLink link = new BusLink(this, number, false, new LinkGate(guard, BusGuard.target(host, port), complaints));
         links.put(number, link);
         linkCount = links.size();
         InetAddress address = IpAddress.parse(host);
@@ -234,7 +250,7 @@ final class ClusterBus {
                         if (tls.forCluster()) {
                             tls.dial(channel);
                         }
-                        channel.pipeline().addLast(link);
+                        channel.pipeline().addLast(link.gate(), link);
                     }
                 })
                 .connect(address, source.towards(address.getAddress()))

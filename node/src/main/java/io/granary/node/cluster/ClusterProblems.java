@@ -66,6 +66,7 @@ public final class ClusterProblems implements ProblemSource {
             report.add(Problem.of(ProblemCode.NODES_FILE_FAILED, Effect.AT_RISK,
                     "takes no part in elections and moves of slots, because it cannot write its nodes file (" + hindrances.unsaved() + ")"));
         }
+        cluster.guard().report(report);
         handOvers(report, view);
         openSlots(report, view.migrating(), "migrates", "to");
         openSlots(report, view.importing(), "imports", "from");

@@ -113,6 +113,7 @@ public final class GossipDriver {
             PeerNetwork network,
             NodeTls tls,
             PeerProtection protection,
+            BusGuard guard,
             Consumer<int[]> dropKeys,
             UnfinishedDeletions unfinished,
             Consumer<Throwable> broken,
@@ -130,7 +131,7 @@ public final class GossipDriver {
         this.clockAnchorMs = clock.unixMs() - TimeUnit.NANOSECONDS.toMillis(clock.nanos());
         this.complaints = new Complaints("Dropped %d more messages of the cluster bus that made no sense", log, clock);
         this.links = new LinkEvents(this, pubsub, clock, complaints, log);
-        this.bus = new ClusterBus(links, source, network, tls, protection, complaints, log, threads);
+        this.bus = new ClusterBus(links, source, network, tls, protection, guard, complaints, log, threads);
         // a source that restarts with its grant may take the slots back, so it keeps their keys until the end of the grant is on disk
         this.shown = new PublishedView(slots -> store.afterSaves(() -> dropKeys.accept(slots)), this::later, clock);
         pubsub.relay(new BusMessages(bus, complaints, () -> machine, this::view));

@@ -90,6 +90,10 @@ final class LinkEvents implements ClusterBus.Listener {
     }
 
     private void take(BusLink link, BusMessage message) {
+        if (!link.gate().allows(message.header().sender())) {
+            link.refuse("a message with another node ID than in the proof of the secret");
+            return;
+        }
         link.messages().inPieces(message.header().has(BusHeader.READS_PIECES));
         driver.guarded(() -> {
             driver.handleMessage(link.number(), message);

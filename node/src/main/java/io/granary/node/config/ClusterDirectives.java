@@ -20,6 +20,12 @@ final class ClusterDirectives {
                     "Milliseconds without a reply after which a node is considered failing. Less than 100 works as 100.").effective(),
             number("cluster-ping-interval", 0, Long.MAX_VALUE, 0, "Milliseconds between pings, for tests.").hidden().ofNode(),
             port("cluster-port", 0, "The port of the cluster bus; 0 for the client port + 10000.").fixed().effective(),
+            // hidden, because exporters publish the reply to CONFIG GET * without only the secrets of Redis
+            of(BusSecrets.DIRECTIVE, new BusSecrets.Syntax(), "",
+                    "The secret that both ends of each link of the bus must prove. With two words, a link needs one of them, so that a "
+                            + "running cluster can change the secret. Set it on each node (Granary).").hidden().effective().ofNode(),
+            flag(BusSecrets.PROTECTED_MODE, false,
+                    "Refuses to run with a bus that neither `tls-cluster` nor `cluster-bus-secret` protects.").effective().ofNode(),
             of("cluster-seed-nodes", new SeedNodes(), "",
                     "Nodes that form a cluster at their first start without an operator. They also find each other by these "
                             + "names if their addresses change. All nodes need the same list in the same order. The first node "

@@ -34,7 +34,7 @@ final class ConfigUpdate {
                 throw failed(names.get(i), String.valueOf(refused.getMessage()));
             }
         }
-        String contradiction = configuration.contradiction();
+        String contradiction = configuration.contradiction(names);
         if (contradiction != null) {
             restore();
             throw failed(names.getFirst(), contradiction);

@@ -73,7 +73,7 @@ public final class Configuration {
             configuration.file = configuration.directory().resolve(Latin1.toUtf8(arguments.file()));
         }
         new ConfigReader(configuration).read(arguments, standardInput);
-        String contradiction = configuration.contradiction();
+        String contradiction = configuration.contradiction(List.of());
         if (contradiction != null) {
             throw ConfigFileException.contradiction(contradiction);
         }
@@ -298,7 +298,7 @@ public final class Configuration {
         }
         String before = setting.raw();
         ConfigUpdate.assign(setting, value);
-        String contradiction = contradiction();
+        String contradiction = contradiction(List.of(name));
         if (contradiction != null) {
             setting.assign(before);
             throw new BadValueException(contradiction);
@@ -397,15 +397,19 @@ public final class Configuration {
         }
     }
 
-    /** Why values that CONFIG SET can change contradict each other; null if they do not. */
-    @Nullable String contradiction() {
+    /**
+     * Why values that CONFIG SET can change contradict each other; null if they do not.
+     *
+     * @param changed the directives that have just been set; empty at the start
+     */
+    @Nullable String contradiction(List<String> changed) {
         boolean clustered = flag("cluster-enabled").value();
         String breach = clustered || promise() == Promise.OFF ? promised.breach() : Promise.DIRECTIVE + " needs cluster mode";
         if (breach != null) {
             return breach;
         }
         boolean quorum = clustered && !choice("cluster-write-quorum").is("no");
-        return quorum || !flag("cluster-linearizable-reads").value() ? null
+        return quorum || !flag("cluster-linearizable-reads").value() ? BusSecrets.objection(this, changed)
                 : "cluster-linearizable-reads yes needs cluster mode with cluster-write-quorum majority or zones";
     }
 

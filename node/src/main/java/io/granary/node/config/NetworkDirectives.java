@@ -47,7 +47,7 @@ final class NetworkDirectives {
                     "Refuses clients from other machines while the default user has no password.").effective(),
             flag("protected-peers", true,
                     "Refuses unknown replicas and cluster nodes with public addresses while there is neither a password nor "
-                            + "TLS.").effective(),
+                            + "TLS. A bus that demands `cluster-bus-secret` needs neither.").effective(),
             optionalText("bind-source-addr",
                     "The local address of connections that the node opens: to its primary, on the bus, and for MIGRATE.")
                     .effective().ofNode(),

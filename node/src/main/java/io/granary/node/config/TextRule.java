@@ -17,6 +17,7 @@ enum TextRule {
     /** Any text. Earlier releases accepted each one, so a file with it must still do. */
     ZONE("a name"),
     ADDRESS("an address"),
+    PEER_NAMES("names in one argument, separated by spaces"),
     /** A text with variables in braces, where two opening braces are a brace itself. */
     TITLE_TEMPLATE("a template");
 
@@ -47,6 +48,7 @@ enum TextRule {
             case HOSTNAME -> hostnameObjection(text);
             case NODENAME -> Names.isHumanName(text) ? null : "Announced human node name contained invalid character";
             case ADDRESS -> Names.isAddress(text) ? null : "An address of a node has less than 46 characters, and no blanks";
+            case PEER_NAMES -> peerNamesObjection(text);
             case TITLE_TEMPLATE -> isTitle(text) ? null : "template format is invalid or contains unknown variables";
         };
     }
@@ -76,6 +78,13 @@ enum TextRule {
             }
         }
         return null;
+    }
+
+    private static @Nullable String peerNamesObjection(String names) {
+        if (names.chars().anyMatch(c -> c != ' ' && Character.isWhitespace(c))) {
+            return "tls-expected-peer-name must not contain whitespace other than spaces";
+        }
+        return names.isBlank() && !names.isEmpty() ? "tls-expected-peer-name must contain at least one name" : null;
     }
 
     private static boolean isTitle(String template) {

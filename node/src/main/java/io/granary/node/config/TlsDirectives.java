@@ -33,6 +33,9 @@ final class TlsDirectives {
             flag("tls-replication", false,
                     "Uses TLS for the connection to the primary. `replicaof` must then contain its TLS port.").effective().ofNode(),
             flag("tls-cluster", false, "Uses TLS for the cluster bus and MIGRATE.").effective().ofNode(),
+            Directive.of("tls-expected-peer-name", FreeText.optional(TextRule.PEER_NAMES), "",
+                    "The certificate of another node must have one of these DNS names: on the bus, and when this node connects to it. "
+                            + "`.example.com` stands for all names below it. Clients and followed servers need none.").effective().ofNode(),
             optionalText("tls-protocols", "The accepted versions of TLS; empty for `TLSv1.2 TLSv1.3`.").effective(),
             optionalText("tls-ciphers", "The accepted ciphers for TLS 1.2, as a cipher list of OpenSSL.").effective(),
             optionalText("tls-ciphersuites", "The accepted cipher suites for TLS 1.3, separated by colons.").effective(),

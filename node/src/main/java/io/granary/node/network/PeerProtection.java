@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps unknown machines on the internet from joining as nodes: {@code protected-peers}. The protocols for replicas and for the
- * cluster bus have no password of their own. So a node without a password and without TLS accepts replicas and bus links only
+ * cluster bus need no password by default. So a node without a password and without TLS accepts replicas and bus links only
  * from private networks, and from nodes and seeds that it knows.
  *
  * <p>The address of the peer decides, not the address on which this node listens. Behind network address translation, as in
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerProtection {
 
-    private static final String REMEDIES = "Do one of the following: 1) Set a password on all nodes (requirepass and masterauth)."
+    private static final String REMEDIES = "Do one of the following: 1) Set %s."
             + " 2) Encrypt the connections between nodes (%s). 3) If a firewall keeps strangers out, set protected-peers to no.";
 
     private final BooleanSetting on;
@@ -47,14 +47,20 @@ public final class PeerProtection {
     public @Nullable String againstReplica(@Nullable InetAddress peer, boolean encrypted) {
         return encrypted || !isStranger(peer) ? null
                 : "DENIED This node has neither a password nor TLS, so it takes no replicas from public addresses that it does not"
-                        + " know. " + REMEDIES.formatted("tls-port, and tls-replication on replicas");
+                        + " know. " + REMEDIES.formatted(
+                                "a password on all nodes (requirepass and masterauth)", "tls-port, and tls-replication on replicas");
     }
 
-    /** Returns the error for a bus link from a forbidden address; null if the peer may connect. */
-    public @Nullable String againstLink(@Nullable InetAddress peer, boolean encrypted) {
-        return encrypted || !isStranger(peer) ? null
-                : "DENIED This node has neither a password nor TLS, so it lets no nodes from public addresses that it does not know"
-                        + " into its cluster. " + REMEDIES.formatted("tls-cluster");
+    /**
+     * Returns the error for a bus link from a forbidden address; null if the peer may connect. A password lifts the rule here, too, because
+     * existing clusters depend on that. But it does not protect the bus, so the error does not advise it.
+     *
+     * @param authenticated whether the peer will have to show a certificate, or prove the secret of the bus
+     */
+    public @Nullable String againstLink(@Nullable InetAddress peer, boolean authenticated) {
+        return authenticated || !isStranger(peer) ? null
+                : "DENIED This node has neither a bus secret nor TLS, so it lets no nodes from public addresses that it does not know"
+                        + " into its cluster. " + REMEDIES.formatted("cluster-bus-secret on all nodes", "tls-cluster");
     }
 
     private boolean isStranger(@Nullable InetAddress peer) {

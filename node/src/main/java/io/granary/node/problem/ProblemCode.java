@@ -46,6 +46,8 @@ public enum ProblemCode {
     SLOT_OPEN("Unless a move is running, finish or revert the move"),
     /** The node of the problem is a member at whose address another node answers. */
     ADDRESS_TAKEN("Start the member, at another address if necessary. If it is lost for good, remove it from the cluster"),
+    /** The node of the problem runs, but a link of the bus to it fails at the proof of the secret. */
+    BUS_SECRET("Give all nodes the same cluster-bus-secret"),
     /** The node of the problem does not answer on the bus. Its fact is {@code id}. */
     NODE_UNREACHABLE("Start the node, or repair the network. If it is lost for good, remove it from the cluster"),
     /** A standalone server is not served, although its slot is. Its fact {@code server} counts from 1. */

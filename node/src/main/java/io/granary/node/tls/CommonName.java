@@ -1,5 +1,7 @@
 package io.granary.node.tls;
 
+import java.security.Principal;
+import java.util.List;
 import java.util.Optional;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
@@ -15,12 +17,21 @@ final class CommonName {
     /** Returns the name, or nothing if the peer has sent no certificate, or one without a common name. */
     static Optional<String> of(SSLSession session) {
         try {
-            // The text of a name begins with the certificate's last part. LdapName counts the parts from the end of the text.
-            return new LdapName(session.getPeerPrincipal().getName()).getRdns().stream()
-                    .filter(part -> part.getType().equalsIgnoreCase("CN")).map(Rdn::getValue)
-                    .filter(String.class::isInstance).map(String.class::cast).findFirst();
-        } catch (SSLPeerUnverifiedException | InvalidNameException _) {
+            return all(session.getPeerPrincipal()).stream().findFirst();
+        } catch (SSLPeerUnverifiedException _) {
             return Optional.empty();
+        }
+    }
+
+    /** The common names of a subject, in the order of the certificate. */
+    static List<String> all(Principal subject) {
+        try {
+            // The text of a name begins with the certificate's last part. LdapName counts the parts from the end of the text.
+            return new LdapName(subject.getName()).getRdns().stream()
+                    .filter(part -> part.getType().equalsIgnoreCase("CN")).map(Rdn::getValue)
+                    .filter(String.class::isInstance).map(String.class::cast).toList();
+        } catch (InvalidNameException _) {
+            return List.of();
         }
     }
 }

@@ -42,7 +42,7 @@ public final class NodeTls implements AutoCloseable {
     private static final List<String> TEXTS = List.of(
             "tls-cert-file", "tls-key-file", "tls-key-file-pass", "tls-client-cert-file", "tls-client-key-file",
             "tls-client-key-file-pass", "tls-dh-params-file", "tls-ca-cert-file", "tls-ca-cert-dir", "tls-protocols", "tls-ciphers",
-            "tls-ciphersuites");
+            "tls-ciphersuites", "tls-expected-peer-name");
     private static final List<String> FLAGS =
             List.of("tls-replication", "tls-cluster", "tls-prefer-server-ciphers", "tls-session-caching");
     private static final List<String> NUMBERS = List.of("tls-session-cache-size", "tls-session-cache-timeout");
@@ -261,7 +261,7 @@ public final class NodeTls implements AutoCloseable {
 
     /** Encrypts a connection from another node of the cluster. The node must send a certificate. */
     public void acceptPeer(Channel peer, Consumer<Throwable> refused) {
-        secure(peer, current().accepting(ClientCertificates.REQUIRED), peerHandshakes.handshake(), PEERS_HANDSHAKE_MS, () -> { }, refused);
+        secure(peer, current().acceptingPeer(), peerHandshakes.handshake(), PEERS_HANDSHAKE_MS, () -> { }, refused);
     }
 
     /** Encrypts a connection from this node to another one. */

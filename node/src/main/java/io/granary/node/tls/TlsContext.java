@@ -37,6 +37,8 @@ final class TlsContext {
 
     private final SSLContext server;
     private final @Nullable NativeTls nativeServer;
+    /** It has sessions of its own, so a client cannot resume its session on the bus, where the name would not be checked again. */
+    private final SSLContext bus;
     private final SSLContext client;
     private final String[] protocols;
     private final String[] suites;
@@ -55,7 +57,9 @@ final class TlsContext {
         KeyFiles outgoing = settings.outgoing();
         Credentials shown = outgoing == null ? credentials
                 : Credentials.read(outgoing.certificate(), outgoing.key(), outgoing.password());
-        client = context(shown, trusted);
+        WholeChainTrust peers = trusted.only(settings.peerNames());
+        bus = context(credentials, peers);
+        client = context(shown, peers);
         certificates = Certificates.of(List.of(credentials.chain()), List.of(shown.chain()), trusted.certificates());
         serverRefusal = trusted.refusal(credentials.chain(), false);
         clientRefusal = trusted.refusal(shown.chain(), true);
@@ -66,6 +70,7 @@ final class TlsContext {
         prefersServerCiphers = settings.prefersServerCiphers();
         resumesSessions = settings.sessions().on();
         configure(server.getServerSessionContext(), settings.sessions());
+        configure(bus.getServerSessionContext(), settings.sessions());
         requireDhParameters(settings.dhParameters());
         nativeServer = NativeTls.of(settings, credentials, shown, trusted, List.of(suites));
     }
@@ -184,7 +189,16 @@ final class TlsContext {
 
     /** Creates Java's engine for an accepted connection. */
     SSLEngine accepting(ClientCertificates certificates) {
-        SSLEngine engine = server.createSSLEngine();
+        return accepting(server, certificates);
+    }
+
+    /** Creates the engine for an accepted link of the bus. */
+    SSLEngine acceptingPeer() {
+        return accepting(bus, ClientCertificates.REQUIRED);
+    }
+
+    private SSLEngine accepting(SSLContext context, ClientCertificates certificates) {
+        SSLEngine engine = context.createSSLEngine();
         engine.setUseClientMode(false);
         SSLParameters parameters = parameters();
         parameters.setUseCipherSuitesOrder(prefersServerCiphers);
@@ -199,7 +213,7 @@ final class TlsContext {
 
     /**
      * Creates the engine for a connection to another server. As in Redis, the server's certificate must be trusted, but the
-     * name in it does not matter.
+     * name in it matters only with {@code tls-expected-peer-name}.
      */
     SSLEngine dialling() {
         SSLEngine engine = client.createSSLEngine();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 record TlsSettings(
         KeyFiles own, @Nullable KeyFiles outgoing, @Nullable Path authorityFile, @Nullable Path authorityFolder,
         List<String> protocols, String ciphers, String cipherSuites, boolean prefersServerCiphers,
-        SessionCache sessions, @Nullable Path dhParameters) {
+        SessionCache sessions, @Nullable Path dhParameters, PeerNames peerNames) {
 
     private static final List<String> PROTOCOLS = List.of("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3");
 
@@ -51,7 +51,8 @@ record TlsSettings(
                         configuration.flag("tls-session-caching").value(),
                         configuration.number("tls-session-cache-size").intValue(),
                         configuration.number("tls-session-cache-timeout").intValue()),
-                configuration.path("tls-dh-params-file"));
+                configuration.path("tls-dh-params-file"),
+                PeerNames.of(configuration.text("tls-expected-peer-name").value()));
     }
 
     static @Nullable KeyFiles keyFiles(Configuration configuration, String prefix) {

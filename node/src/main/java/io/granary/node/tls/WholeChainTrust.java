@@ -33,14 +33,25 @@ final class WholeChainTrust extends X509ExtendedTrustManager {
 
     private final Collection<X509Certificate> bundle;
     private final Set<X509Certificate> roots;
+    private final PeerNames names;
     private volatile @Nullable Current current;
 
     /** Java's own check, for the roots that were valid at the last handshake. */
     private record Current(Set<X509Certificate> roots, X509ExtendedTrustManager trust) {}
 
     WholeChainTrust(Collection<X509Certificate> bundle) {
+        this(bundle, bundle.stream().filter(WholeChainTrust::isSelfSigned).collect(Collectors.toUnmodifiableSet()), PeerNames.ANY);
+    }
+
+    private WholeChainTrust(Collection<X509Certificate> bundle, Set<X509Certificate> roots, PeerNames names) {
         this.bundle = bundle;
-        roots = bundle.stream().filter(WholeChainTrust::isSelfSigned).collect(Collectors.toUnmodifiableSet());
+        this.roots = roots;
+        this.names = names;
+    }
+
+    /** Trusts the same authorities, but only peers with one of these names. */
+    WholeChainTrust only(PeerNames expected) {
+        return new WholeChainTrust(bundle, roots, expected);
     }
 
     Collection<X509Certificate> certificates() {
@@ -113,31 +124,37 @@ final class WholeChainTrust extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String kind) throws CertificateException {
         now().checkClientTrusted(chain, kind);
+        names.check(chain[0]);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String kind, @Nullable Socket socket) throws CertificateException {
         now().checkClientTrusted(chain, kind, socket);
+        names.check(chain[0]);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String kind, @Nullable SSLEngine engine) throws CertificateException {
         now().checkClientTrusted(chain, kind, engine);
+        names.check(chain[0]);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String kind) throws CertificateException {
         now().checkServerTrusted(chain, kind);
+        names.check(chain[0]);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String kind, @Nullable Socket socket) throws CertificateException {
         now().checkServerTrusted(chain, kind, socket);
+        names.check(chain[0]);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String kind, @Nullable SSLEngine engine) throws CertificateException {
         now().checkServerTrusted(chain, kind, engine);
+        names.check(chain[0]);
     }
 
     /** The authorities that a client sees when it chooses its certificate. It may have one of an intermediate authority. */

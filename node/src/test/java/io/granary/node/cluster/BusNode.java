@@ -49,6 +49,7 @@ final class BusNode implements AutoCloseable {
                 PeerNetwork.DIRECT,
                 new NodeTls(Configuration.initial(), clock, NodeLog.silent(), TestFaults.threads()),
                 new PeerProtection(Configuration.initial().flag("protected-peers"), () -> false, PeerProtection::isPublic, () -> null, _ -> false),
+                new BusGuard(Configuration.initial(), () -> null, clock, NodeLog.silent()),
                 _ -> { },
                 new UnfinishedDeletions(new FileDisk(), directory.resolve("nodes.conf"), NodeLog.silent()),
                 broken::set,

@@ -74,6 +74,7 @@ final class ClusterBusTest {
             PeerNetwork.DIRECT,
             new NodeTls(Configuration.initial(), Clock.SYSTEM, NodeLog.silent(), TestFaults.threads()),
             new PeerProtection(Configuration.initial().flag("protected-peers"), () -> false, PeerProtection::isPublic, () -> null, _ -> false),
+            new BusGuard(Configuration.initial(), () -> null, Clock.SYSTEM, NodeLog.silent()),
             new Complaints("%d more", NodeLog.silent(), Clock.SYSTEM),
             NodeLog.silent(), TestFaults.threads());
 

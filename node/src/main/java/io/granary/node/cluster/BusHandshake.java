@@ -1,0 +1,134 @@
+package io.granary.node.cluster;
+
+import io.granary.gossip.NodeId;
+import io.granary.node.acl.Hmac;
+import io.granary.node.config.BusSecrets;
+import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One end of the four messages with which the ends of a link prove {@code cluster-bus-secret}, before any frame of the bus:
+ *
+ * <pre>
+ * dialler                                              acceptor
+ *    |-- hello: mark, node ID, challenge, "optional" --->|
+ *    |&lt;-- hello ------------------------------------------|
+ *    |-- a proof of each of its secrets ---------------->|
+ *    |&lt;-- a proof of each of these that it has, too ------|
+ * </pre>
+ *
+ * <p>A proof is the HMAC-SHA256 of both hellos, with a key from the secret and the role of the sender. So it is worthless on another link,
+ * and in the other direction. The dialler proves first, so a stranger that connects gets nothing on which it could try secrets. Both ends
+ * reach the same result: the link counts if they have a secret in common, or if the secret is optional for both.
+ *
+ * <p>The frames after the handshake carry no proof. Only TLS protects them from a host through which the connection passes.
+ */
+final class BusHandshake {
+
+    /** A frame of the bus begins with another byte. */
+    private static final byte[] MARK = "GrS1".getBytes(StandardCharsets.US_ASCII);
+    private static final int CHALLENGE_BYTES = 32;
+    private static final int HELLO_BYTES = MARK.length + NodeId.LENGTH + CHALLENGE_BYTES + 1;
+    /** Zeros take the place of a missing proof. */
+    private static final int PROOFS_BYTES = BusSecrets.WORDS_MAX * Hmac.BYTES;
+
+    sealed interface Result {}
+
+    /** @param common the secrets that both ends have proven; empty if the secret is optional for both */
+    record Admitted(NodeId peer, List<String> common) implements Result {
+
+        /** Never shows the secrets. */
+        @Override
+        public String toString() {
+            return peer.hex();
+        }
+    }
+
+    record Refused(String reason) implements Result {}
+
+    private final boolean dialler;
+    private final BusSecrets own;
+    private final Consumer<byte[]> out;
+    private final byte[] hello;
+    private final ByteBuffer peerHello = ByteBuffer.allocate(HELLO_BYTES);
+    private final ByteBuffer peerProofs = ByteBuffer.allocate(PROOFS_BYTES);
+    private @Nullable NodeId peer;
+
+    /** Sends the hello of this end. An acceptor does so only when the first byte of a hello has arrived. */
+    BusHandshake(boolean dialler, NodeId myself, BusSecrets own, Consumer<byte[]> out) {
+        this.dialler = dialler;
+        this.own = own;
+        this.out = out;
+        byte[] challenge = new byte[CHALLENGE_BYTES];
+        new SecureRandom().nextBytes(challenge);
+        hello = ByteBuffer.allocate(HELLO_BYTES).put(MARK).put(myself.hex().getBytes(StandardCharsets.US_ASCII)).put(challenge)
+                .put((byte) (own.optional() ? 1 : 0)).array();
+        out.accept(hello);
+    }
+
+    /** Whether the first bytes of a link are those of a handshake. */
+    static boolean begins(ByteBuf first) {
+        return first.getByte(first.readerIndex()) == MARK[0];
+    }
+
+    /** Reads no byte after the end of the handshake. Returns null if it needs more. */
+    @Nullable Result read(ByteBuf in) {
+        if (peer == null && fill(peerHello, in)) {
+            String id = new String(peerHello.array(), MARK.length, NodeId.LENGTH, StandardCharsets.US_ASCII);
+            if (!Arrays.equals(MARK, Arrays.copyOf(peerHello.array(), MARK.length)) || !NodeId.isValid(id)) {
+                return new Refused("it has sent an invalid handshake");
+            }
+            peer = new NodeId(id);
+            if (dialler) {
+                prove(own.secrets());
+            }
+        }
+        return fill(peerProofs, in) ? judge() : null;
+    }
+
+    /** Returns whether the message is complete. */
+    private static boolean fill(ByteBuffer message, ByteBuf in) {
+        while (message.hasRemaining() && in.isReadable()) {
+            message.put(in.readByte());
+        }
+        return !message.hasRemaining();
+    }
+
+    private Result judge() {
+        List<String> common = own.secrets().stream().filter(this::isProven).toList();
+        if (!dialler) {
+            prove(common);
+        }
+        boolean optionalThere = peerHello.get(HELLO_BYTES - 1) == 1;
+        return !common.isEmpty() || own.optional() && optionalThere ? new Admitted(Objects.requireNonNull(peer), common)
+                : new Refused(own.secrets().isEmpty() ? BusGuard.DEMANDED : optionalThere ? "it lacks the secret of this node"
+                : "it has another secret");
+    }
+
+    private void prove(List<String> secrets) {
+        ByteBuffer proofs = ByteBuffer.allocate(PROOFS_BYTES);
+        secrets.forEach(secret -> proofs.put(proof(secret, dialler)));
+        out.accept(proofs.array());
+    }
+
+    private boolean isProven(String secret) {
+        byte[] expected = proof(secret, !dialler);
+        return IntStream.range(0, BusSecrets.WORDS_MAX).map(place -> place * Hmac.BYTES)
+                .anyMatch(at -> MessageDigest.isEqual(expected, Arrays.copyOfRange(peerProofs.array(), at, at + Hmac.BYTES)));
+    }
+
+    /** The secret may also be a password, so the key is derived: HMAC would replace a long one by the hash that the ACL shows. */
+    private byte[] proof(String secret, boolean ofDialler) {
+        byte[] key = Hmac.derivedKey(secret, ofDialler ? "granary-bus dialler" : "granary-bus acceptor");
+        return dialler ? Hmac.of(key, hello, peerHello.array()) : Hmac.of(key, peerHello.array(), hello);
+    }
+}
