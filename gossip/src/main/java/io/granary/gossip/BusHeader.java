@@ -58,6 +58,9 @@ public record BusHeader(
     /** The sender gives no votes and no promises, because its claim changes the set of voters and is not confirmed yet. */
     public static final int ABSTAINS = 1 << 18;
 
+    /** The sender tells a node the owners that it has missed, in a cluster of any size. Release 0.3 does so up to 25 primaries. */
+    public static final int COMPARES_OWNERS = 1 << 24;
+
     /**
      * Data that Granary nodes exchange in header bytes that Redis and Valkey leave zero and do not read. {@code boot} is a
      * random number of the process. Two messages with the same {@code boot} are ordered by {@code sequence}.

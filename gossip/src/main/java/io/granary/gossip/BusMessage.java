@@ -2,6 +2,7 @@ package io.granary.gossip;
 
 import io.granary.slots.SlotSet;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** One message of the cluster bus. */
 public sealed interface BusMessage {
@@ -17,6 +18,21 @@ public sealed interface BusMessage {
         public Heartbeat {
             gossip = List.copyOf(gossip);
             extensions = List.copyOf(extensions);
+        }
+
+        /** The first extension of a kind; null if there is none. */
+        public <T extends PingExtension> @Nullable T extension(Class<T> kind) {
+            for (PingExtension extension : extensions) {
+                if (kind.isInstance(extension)) {
+                    return kind.cast(extension);
+                }
+            }
+            return null;
+        }
+
+        /** Whether the extensions describe the sender. If so, it has no names or grants but those in them. */
+        public boolean describesSender() {
+            return !extensions.stream().allMatch(PingExtension.OfOwners.class::isInstance);
         }
     }
 

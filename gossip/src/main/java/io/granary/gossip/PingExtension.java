@@ -1,5 +1,7 @@
 package io.granary.gossip;
 
+import java.util.List;
+
 /** The extensions of a heartbeat: facts about its sender that the fixed header does not contain. */
 public sealed interface PingExtension {
 
@@ -18,6 +20,17 @@ public sealed interface PingExtension {
 
     /** A node that was forgotten. Gossip must not add it again for {@code ttlS} seconds. */
     record ForgottenNode(NodeId id, long ttlS) implements PingExtension {}
+
+    /** What the sender knows of the owners of slots. Only nodes with {@link BusHeader#COMPARES_OWNERS} exchange this. */
+    sealed interface OfOwners extends PingExtension {}
+
+    /** A digest of the IDs of all shards with slots. */
+    record VotingShards(long digest) implements OfOwners {}
+
+    /** For each primary with slots, a fingerprint of its ID, its config epoch and its slots. */
+    record KnownClaims(List<Long> fingerprints) implements OfOwners {
+        public static final KnownClaims NONE = new KnownClaims(List.of());
+    }
 
     /** 40 hexadecimal digits. */
     record ShardId(String id) implements PingExtension {}

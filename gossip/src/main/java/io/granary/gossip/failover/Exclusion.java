@@ -4,6 +4,7 @@ import io.granary.gossip.BusHeader;
 import io.granary.gossip.Output;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.KnownOwners;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import java.util.Collections;
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * HigherEpoch}), and does not name the replica in it. When a majority has that epoch on disk, each election has a voter that knows it. The
  * replica then either is refused, or learns that it does not count. The voters store nothing but the epoch.
  *
- * <p>A VOTER'S SUCCESSOR learns the epoch from its own voters. Only nodes with {@link BusHeader#TELLS_ALL_OWNERS} pass it on, and only in
- * a cluster of up to {@link Votes#PRIMARIES_TOLD_MOST} primaries. In any other cluster, no replica is excluded.
+ * <p>A VOTER'S SUCCESSOR learns the epoch from its own voters. Only nodes with {@link BusHeader#TELLS_ALL_OWNERS} pass it on, and in a large
+ * cluster only those with {@link BusHeader#COMPARES_OWNERS}. While any other node is a member, no replica is excluded.
  */
 final class Exclusion {
 
@@ -87,10 +88,9 @@ final class Exclusion {
     }
 
     private String findRefusal() {
-        if (state.size() > Votes.PRIMARIES_TOLD_MOST) {
-            return "the cluster has more than " + Votes.PRIMARIES_TOLD_MOST + " primaries";
-        }
-        return state.nodes().stream().filter(tellingLittle::contains).findFirst()
+        boolean large = state.size() > KnownOwners.ALL_TOLD_MOST;
+        return state.nodes().stream()
+                .filter(node -> tellingLittle.contains(node) || large && node.newest != null && !node.comparesOwners).findFirst()
                 .map(node -> "node " + node + " runs another server or an earlier release").orElse("");
     }
 

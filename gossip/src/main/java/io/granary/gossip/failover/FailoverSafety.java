@@ -61,6 +61,7 @@ public final class FailoverSafety {
         if (header.isPrimary()) {
             sender.paused = header.has(BusHeader.PAUSED);
         }
+        sender.comparesOwners = header.has(BusHeader.COMPARES_OWNERS);
         sender.abstains = header.has(BusHeader.ABSTAINS);
         boolean behind = header.stamp() != null && header.stamp().behind();
         sender.waited |= sender.behind && !behind;
@@ -100,6 +101,7 @@ public final class FailoverSafety {
     /** To be called after every input. */
     public void step() {
         stepDown.step();
+        unresolved.step();
         promises.step();
         votes.step();
         reelection.step();

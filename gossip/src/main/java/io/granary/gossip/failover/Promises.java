@@ -84,7 +84,6 @@ public final class Promises {
                 && !UnresolvedElections.bars(primary, ping.configEpoch())
                 && unresolved.mayGiveWord()
                 && !state.handOver.abstains
-                && !missesVoters(ping)
                 && ownsWhatItClaims(primary, ping);
         if (!given) {
             return 0;
@@ -92,15 +91,6 @@ public final class Promises {
         long lengthMs = lengthMs(state);
         untilMs.merge(primary, state.nowMs + lengthMs, Math::max);
         return (int) lengthMs;
-    }
-
-    /**
-     * Whether the sender of a ping knows at least two voters fewer than this node. Its majority may then have no member in common with one
-     * that elects its replica. It gets the owners of all slots instead of a promise. In a large cluster, these would be too many.
-     */
-    public boolean missesVoters(BusHeader ping) {
-        int known = ping.stamp() == null ? 0 : ping.stamp().voters();
-        return known > 0 && known + 2 <= state.size() && state.size() <= Votes.PRIMARIES_TOLD_MOST;
     }
 
     /** Refuses promises to these nodes, and to no others, from now on. */

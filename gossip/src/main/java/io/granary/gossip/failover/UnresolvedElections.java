@@ -59,11 +59,13 @@ public final class UnresolvedElections {
 
     private final ClusterState state;
     private final Messages messages;
+    private final DepartedVoters departed;
     private final Map<Node, Elections> elections = new WeakHashMap<>();
 
     public UnresolvedElections(ClusterState state, Messages messages) {
         this.state = state;
         this.messages = messages;
+        this.departed = new DepartedVoters(state);
     }
 
     private Elections of(Node node) {
@@ -154,6 +156,11 @@ public final class UnresolvedElections {
         return count >= state.quorum();
     }
 
+    /** To be called after every input, before votes are counted. */
+    void step() {
+        departed.step();
+    }
+
     /** To be called with every tick. */
     void tick() {
         Node me = state.myself;
@@ -228,6 +235,9 @@ public final class UnresolvedElections {
      * its vote counts, too.
      */
     int countVotes(Map<Node, Long> voters, long epoch) {
+        if (departed.mayBackALease()) {
+            return 0;
+        }
         int count = 0;
         for (Map.Entry<Node, Long> vote : voters.entrySet()) {
             Node voter = vote.getKey();

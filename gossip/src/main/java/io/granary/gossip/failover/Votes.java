@@ -3,8 +3,10 @@ package io.granary.gossip.failover;
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
+import io.granary.gossip.PingExtension;
 import io.granary.gossip.SlotGrant;
 import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.KnownOwners;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
@@ -16,6 +18,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
@@ -33,9 +36,6 @@ import org.jspecify.annotations.Nullable;
 public final class Votes {
 
     private static final long RIVAL_PAUSE_MS = 500;
-
-    /** In a cluster with more primaries, it would delay each failover if each voter told the slots of all of them. */
-    static final int PRIMARIES_TOLD_MOST = 25;
 
     /** A request for a vote that this node decides when no promise forbids the vote any more. */
     private record Waiting(Node candidate, BusHeader request, Link link) {}
@@ -156,14 +156,12 @@ public final class Votes {
             return;
         }
         List<SlotGrant> told = grants.toldTo(candidate);
-        SlotSet slots = state.size() <= PRIMARIES_TOLD_MOST ? SlotSet.ALL : SlotSet.EMPTY;
-        for (SlotGrant grant : told) {
-            slots = slots.plus(grant.slots());
-        }
-        for (Node owner : state.ownersOf(slots)) {
-            if (owner != state.myself && owner != primary && owner != candidate) {
-                messages.updateAfterSave(to, owner);
-            }
+        if (request.has(BusHeader.COMPARES_OWNERS) || state.size() <= KnownOwners.ALL_TOLD_MOST) {
+            messages.tellOwners(to, Objects.requireNonNullElse(link.claimsOfCandidate, PingExtension.KnownClaims.NONE));
+        } else {
+            // an earlier release does not say which owners it knows
+            told.stream().flatMap(grant -> state.ownersOf(grant.slots()).stream()).distinct().filter(owner -> owner != state.myself)
+                    .forEach(owner -> messages.updateAfterSave(to, owner));
         }
         if (primary != null && !request.slots().containsAll(messages.claimsOf(primary))) {
             messages.updateAfterSave(to, primary);

@@ -288,6 +288,7 @@ public final class HandOver {
         state.handOver.granting = grants.told();
         state.handOver.claimed = claim == null ? arriving : claim.slots().plus(arriving);
         state.handOver.rival = claim == null ? null : claim.rival();
+        state.handOver.changesVoters = claim != null && claim.changesVoters();
         state.handOver.abstains = claim != null && claim.changesVotersUnheard();
         // A replica also keeps the keys of slots that its primary has granted, because it may be elected and continue the
         // grant.

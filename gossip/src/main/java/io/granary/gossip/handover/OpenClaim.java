@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * election is open that another node could have won with these slots. Then no other node can get them without this node's
  * consent. That is stored, too, before the first write. Until then the epoch of the claim must not change: with a greater
  * one it would beat the claim of a replica of the other side that was elected rightfully. Only a {@code Reelection} may change it.
+ *
+ * <p>A claim that takes the last slots of a voter is confirmed once more. The first majority tells this node all decisions, and the second
+ * one stores them ({@code KnownOwners}). Otherwise a decision could leave the cluster with the voters that have stored it.
  */
 final class OpenClaim {
 
@@ -50,6 +53,9 @@ final class OpenClaim {
     private long generation;
     private @Nullable QuorumConfirmation confirmation;
     private boolean failed;
+
+    /** Whether {@link #confirmation} began when a majority had told this node the owners that it knows. */
+    private boolean passesOn;
 
     /**
      * @param rival the other side, which has the slots unless this claim succeeds
@@ -136,7 +142,11 @@ final class OpenClaim {
             messages.broadcastClaims();
             ask(asked);
         }
-        if (stage == Stage.TELLING_ALL && confirmation != null && isSafe(confirmation)) {
+        if (mustPassOn() && (isStoredByMajority(voters()) || isStoredByMajority(activeVoters()))) {
+            passesOn = true;
+            tell(Stage.TELLING_ALL, false);
+        }
+        if (stage == Stage.TELLING_ALL && confirmation != null && !mustPassOn() && isSafe(confirmation)) {
             stage = Stage.ENDING;
             confirmation = null;
             generation = state.out.nextGeneration();
@@ -181,18 +191,30 @@ final class OpenClaim {
 
     /**
      * See {@link OwnHandOver#abstains}. Two voters may get further ones without this: each majority of up to four nodes includes one of them.
-     * Other nodes that abstain cannot speak for the former voters.
      */
     boolean changesVotersUnheard() {
-        boolean adds = state.myself.slotCount() == slots.size();
-        boolean removes = rival.isPrimary() && !rival.isVoter();
-        if (back || stage == Stage.ENDING || !adds && !removes) {
-            return false;
-        }
-        List<Node> voters = voters();
-        boolean heard = stage == Stage.TELLING_ALL && confirmation != null
-                && confirmation.isStoredByMajority(voters.stream().filter(voter -> !voter.abstains).toList());
-        return !heard && voters.size() >= (removes ? 2 : 3);
+        return changesVoters() && voters().size() >= (removesVoter() ? 2 : 3) && (mustPassOn() || !isStoredByMajority(activeVoters()));
+    }
+
+    boolean changesVoters() {
+        return stage != Stage.ENDING && (removesVoter() || !back && state.myself.slotCount() == slots.size());
+    }
+
+    private boolean removesVoter() {
+        return !back && rival.isPrimary() && !rival.isVoter();
+    }
+
+    private boolean mustPassOn() {
+        return removesVoter() && !passesOn;
+    }
+
+    /** Other nodes that abstain cannot speak for the former voters. */
+    private List<Node> activeVoters() {
+        return voters().stream().filter(voter -> !voter.abstains).toList();
+    }
+
+    private boolean isStoredByMajority(List<Node> voters) {
+        return stage == Stage.TELLING_ALL && confirmation != null && confirmation.isStoredByMajority(voters);
     }
 
     private boolean isSafe(QuorumConfirmation question) {

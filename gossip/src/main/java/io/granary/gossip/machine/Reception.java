@@ -21,6 +21,7 @@ import io.granary.gossip.members.FailureDetector;
 import io.granary.gossip.members.Links;
 import io.granary.gossip.members.Membership;
 import io.granary.gossip.members.RollCall;
+import io.granary.gossip.ownership.OwnerComparison;
 import io.granary.gossip.ownership.SlotClaims;
 import io.granary.gossip.state.Blacklist;
 import io.granary.gossip.state.ClusterState;
@@ -55,6 +56,7 @@ final class Reception {
     private final HandOver handOver;
     private final Blacklist blacklist;
     private final RemoteGrants grants;
+    private final OwnerComparison comparison;
 
     Reception(
             ClusterState state,
@@ -87,6 +89,7 @@ final class Reception {
         this.handOver = handOver;
         this.blacklist = blacklist;
         this.grants = grants;
+        this.comparison = new OwnerComparison(state, messages);
     }
 
     void received(Link link, BusMessage message) {
@@ -227,7 +230,7 @@ final class Reception {
         }
         heartbeat.gossip().forEach(safety.unresolved()::heardOf);
         grants(sender, heartbeat, news);
-        if (answer && sure) {
+        if (answer && sure && comparison.informConfirmer(link, heartbeat)) {
             handOver.answered(sender, header);
             claims.answered(sender, header);
             safety.confirmed(sender, header);
@@ -243,15 +246,22 @@ final class Reception {
             }
             extensions(link, sender, heartbeat);
             rollCall.heard(link, heartbeat);
+        } else if (heartbeat.extensions().isEmpty()) {
+            // an UPDATE about these nodes may follow
+            heartbeat.gossip().stream().filter(entry -> state.node(entry.id()) == null).forEach(membership::heardOf);
         }
-        if (heartbeat.type() == MessageType.PING && sender.isVoter() && header.ok() && safety.promises().missesVoters(header)) {
-            state.nodes().stream().filter(node -> node.isVoter() && node != sender && node != state.myself)
-                    .forEach(owner -> messages.update(link, owner));
+        comparison.heard(link, sender, heartbeat);
+        if (heartbeat.type() != MessageType.PONG) {
+            answer(link, sender, heartbeat, sure);
         }
-        if (heartbeat.type() != MessageType.PONG && sure && handOver.agrees(sender, header)) {
-            messages.confirmation(link, heartbeat);
-        } else if (heartbeat.type() != MessageType.PONG) {
-            messages.answer(link, sender, heartbeat, safety.promises().give(sender, header));
+    }
+
+    private void answer(Link link, Node sender, BusMessage.Heartbeat ping, boolean sure) {
+        boolean informed = comparison.informAsker(link, sender, ping);
+        if (sure && (informed || sender == state.myself.primary) && handOver.agrees(sender, ping.header())) {
+            messages.confirmation(link, ping);
+        } else {
+            messages.answer(link, sender, ping, informed ? safety.promises().give(sender, ping.header()) : 0);
         }
     }
 
@@ -317,7 +327,7 @@ final class Reception {
 
     /** Called before the answer to a confirmation request, so that a node that confirms a grant also knows it. */
     private void grants(Node sender, BusMessage.Heartbeat heartbeat, boolean news) {
-        if (heartbeat.header().stamp() == null || heartbeat.extensions().isEmpty()) {
+        if (heartbeat.header().stamp() == null || !heartbeat.describesSender()) {
             return;
         }
         List<SlotGrant> told = new ArrayList<>();
@@ -342,7 +352,7 @@ final class Reception {
                 messages.pong(link);
             }
         }
-        if (reads && heartbeat.extensions().isEmpty()) {
+        if (reads && !heartbeat.describesSender()) {
             return;
         }
         String hostname = "";
@@ -367,8 +377,8 @@ final class Reception {
                 case PingExtension.ForgottenNode forgotten -> forgotten(forgotten);
                 case PingExtension.EventInterest told -> eventInterest = told.names();
                 case PingExtension.SharedVersion told -> sharedVersion = told.version();
-                case PingExtension.Granted _ -> {
-                    // grants() has handled it, because a grant counts in an old message, too
+                case PingExtension.Granted _, PingExtension.OfOwners _ -> {
+                    // these count in an old message, too, so they are handled elsewhere
                 }
             }
         }

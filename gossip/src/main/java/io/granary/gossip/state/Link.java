@@ -1,7 +1,9 @@
 package io.granary.gossip.state;
 
 import io.granary.gossip.LinkView;
+import io.granary.gossip.PingExtension;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** One connection of the bus. */
@@ -33,6 +35,15 @@ public final class Link {
 
     /** The number of this link in the order of creation. It shows which of two links belongs to the newer process of a peer. */
     public long order;
+
+    /** The claims that the peer knew when it last asked for a vote on this link; null if it has not told them. */
+    public PingExtension.@Nullable KnownClaims claimsOfCandidate;
+
+    /** The fingerprints of the claims that the peer was told on this link, and has not named as known since. */
+    Set<Long> toldClaims = Set.of();
+
+    /** The sequence number of the last message with such a claim. */
+    public long toldSequence;
 
     /** How views show it. */
     public @Nullable LinkView view;

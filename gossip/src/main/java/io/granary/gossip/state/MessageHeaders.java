@@ -68,7 +68,7 @@ final class MessageHeaders {
                 BusHeader.READS_SHORT_HEADERS | (silent
                         ? NodeFlag.bits(me.flags) ^ NodeFlag.PRIMARY.bit() ^ NodeFlag.REPLICA.bit() : NodeFlag.bits(me.flags)),
                 state.downReason.isEmpty(),
-                messageFlags | BusHeader.EXTENSIONS | BusHeader.READS_PIECES | BusHeader.TELLS_ALL_OWNERS
+                messageFlags | BusHeader.EXTENSIONS | BusHeader.READS_PIECES | BusHeader.TELLS_ALL_OWNERS | BusHeader.COMPARES_OWNERS
                         | (paused ? BusHeader.PAUSED : 0) | (state.handOver.abstains ? BusHeader.ABSTAINS : 0),
                 stamp(0, 0));
     }

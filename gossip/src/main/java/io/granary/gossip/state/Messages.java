@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 
 /** What this node says on the bus: heartbeats, failures, claims of slots, and requests for votes and their answers. */
 public final class Messages {
@@ -20,6 +22,7 @@ public final class Messages {
     private final MessageHeaders headers;
     private final GossipSection gossip;
     private final PingExtensions extensions;
+    private final KnownOwners knownOwners;
     private final BusSender sender;
     private final ClientMessages ofClients;
 
@@ -28,12 +31,17 @@ public final class Messages {
         this.headers = new MessageHeaders(state);
         this.gossip = new GossipSection(state);
         this.extensions = new PingExtensions(state, blacklist);
+        this.knownOwners = new KnownOwners(state);
         this.sender = new BusSender(state);
         this.ofClients = new ClientMessages(state, headers, sender);
     }
 
     public ClientMessages ofClients() {
         return ofClients;
+    }
+
+    public KnownOwners knownOwners() {
+        return knownOwners;
     }
 
     public MessageCounts counts() {
@@ -66,7 +74,7 @@ public final class Messages {
 
     private void ask(Link link, boolean gossips) {
         Node node = link.peer();
-        heartbeat(link, MessageType.PING, headers.next(), gossips);
+        heartbeat(link, MessageType.PING, headers.next(), gossips, knownOwners.ofPing(node, false));
         node.askedSequence = headers.sequence();
         node.askedMs = state.nowMs;
         node.gossipedMs = gossips ? state.nowMs : node.gossipedMs;
@@ -83,11 +91,11 @@ public final class Messages {
      */
     public void askForConfirmation(Link link) {
         BusHeader header = headers.next();
-        heartbeat(link, MessageType.PING, header.with(header.requireStamp().asSure()), false);
+        heartbeat(link, MessageType.PING, header.with(header.requireStamp().asSure()), false, knownOwners.ofPing(link.peer(), true));
     }
 
     public void meet(Link link) {
-        heartbeat(link, MessageType.MEET, headers.next(), true);
+        heartbeat(link, MessageType.MEET, headers.next(), true, List.of());
     }
 
     // -- pongs
@@ -104,7 +112,7 @@ public final class Messages {
                 stamp.boot(), stamp.sequence(), ping.header().requireStamp().sequence(), 0, stamp.standing(), stamp.behind(), true,
                 stamp.counted(), stamp.historyEpoch(), 0);
         sender.sendAfterSave(link, new BusMessage.Heartbeat(
-                MessageType.PONG, header.with(sure), gossip.contested(link.node), List.of()));
+                MessageType.PONG, header.with(sure), gossip.contested(link.node), knownOwners.ofAnswer(ping, true)));
     }
 
     /**
@@ -120,18 +128,18 @@ public final class Messages {
             header = header.with(headers.stamp(asked.sequence(), promiseMs));
         }
         boolean gossips = asked == null
-                || !ping.extensions().isEmpty()
+                || ping.describesSender()
                 || ping.gossip().stream().anyMatch(entry -> entry.contestedEpoch() == 0);
-        heartbeat(link, MessageType.PONG, header, gossips);
+        heartbeat(link, MessageType.PONG, header, gossips, knownOwners.ofAnswer(ping, false));
     }
 
     public void pong(Link link) {
-        heartbeat(link, MessageType.PONG, headers.next(), true);
+        heartbeat(link, MessageType.PONG, headers.next(), true, List.of());
     }
 
     /** The answer to a node that is unknown here but may know this node and wait for its names. */
     public void introduce(Link link, BusHeader stranger) {
-        BusMessage pong = heartbeat(link, MessageType.PONG, headers.next(), true, stranger.has(BusHeader.EXTENSIONS));
+        BusMessage pong = heartbeat(link, MessageType.PONG, headers.next(), true, stranger.has(BusHeader.EXTENSIONS), List.of());
         if (stranger.stamp() != null) {
             sender.sendAnyway(link, pong);
         } else {
@@ -183,12 +191,12 @@ public final class Messages {
         }
     }
 
-    private void heartbeat(Link link, MessageType type, BusHeader header, boolean gossips) {
-        sender.send(link, heartbeat(link, type, header, gossips, link.node != null && link.node.readsExtensions));
+    private void heartbeat(Link link, MessageType type, BusHeader header, boolean gossips, List<PingExtension> further) {
+        sender.send(link, heartbeat(link, type, header, gossips, link.node != null && link.node.readsExtensions, further));
     }
 
     private BusMessage.Heartbeat heartbeat(
-            Link link, MessageType type, BusHeader header, boolean gossips, boolean readsExtensions) {
+            Link link, MessageType type, BusHeader header, boolean gossips, boolean readsExtensions, List<PingExtension> further) {
         List<GossipEntry> entries = gossips ? gossip.full(link.node) : gossip.contested(link.node);
         // a node that is asked to confirm a grant has to know the grant
         boolean granting = header.requireStamp().sure() && !state.handOver.granting.isEmpty();
@@ -198,15 +206,14 @@ public final class Messages {
                 type,
                 insider ? header.with(state.myself.slots()) : header,
                 entries,
-                names || granting ? extensions.of(link) : List.of());
+                names || granting ? Stream.concat(extensions.of(link).stream(), further.stream()).toList() : further);
     }
 
     // -- failures
 
-    /** Tells a node at once which nodes this node suspects, or awaits an answer from. */
-    public void report(Link link, List<Node> suspects) {
-        List<GossipEntry> entries = new ArrayList<>();
-        suspects.forEach(suspect -> entries.add(gossip.entry(suspect)));
+    /** Sends gossip about some nodes at once, for example because this node suspects them, or awaits their answers. */
+    public void report(Link link, List<Node> nodes) {
+        List<GossipEntry> entries = nodes.stream().map(gossip::entry).toList();
         boolean names = link.peer().readsExtensions && BusSender.isForeign(link);
         sender.send(link, new BusMessage.Heartbeat(
                 MessageType.PONG, headers.next(), entries, names ? extensions.of(link) : List.of()));
@@ -263,6 +270,19 @@ public final class Messages {
         sender.send(link, new BusMessage.Update(headers.next(), owner.configEpoch, owner.id, claimsOf(owner)));
     }
 
+    /** Tells a node the claims that it does not know. Returns whether there were any. */
+    public boolean tellOwners(Link link, PingExtension.KnownClaims known) {
+        List<Node> owners = knownOwners.takeUntold(link, known);
+        // a node ignores an UPDATE about a node that it does not know
+        owners.stream().filter(owner -> owner != state.myself).gather(Gatherers.windowFixed(GossipSection.ENTRIES_LIMIT))
+                .forEach(some -> report(link, some));
+        for (Node owner : owners) {
+            update(link, owner);
+            link.toldSequence = headers.sequence();
+        }
+        return !owners.isEmpty();
+    }
+
     /** As {@link #update}, once that is on disk. */
     public void updateAfterSave(Link link, Node owner) {
         sender.sendAfterSave(
@@ -292,9 +312,13 @@ public final class Messages {
 
     private void requestVotes(Collection<Node> nodes, BusHeader header, BooleanSupplier standing) {
         BusMessage request = new BusMessage.FailoverAuthRequest(header);
+        BusMessage known = new BusMessage.Heartbeat(MessageType.PONG, headers.nextAfterSave(0), List.of(), List.of(knownOwners.claims()));
         for (Node node : nodes) {
             Link link = BusSender.linkTo(node);
             if (link != null) {
+                if (node.comparesOwners && node.isVoter()) {
+                    sender.sendAfterSave(link, known, standing);
+                }
                 sender.sendAfterSave(link, request, standing);
             }
         }

@@ -4,6 +4,7 @@ import io.granary.gossip.BusHeader;
 import io.granary.gossip.ClientPorts;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
+import io.granary.gossip.PingExtension;
 import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.slots.SlotSet;
@@ -85,6 +86,12 @@ public final class Node {
 
     /** Whether the node was {@link #behind} and serves clients again, because no replica has more data. */
     public boolean waited;
+
+    /** Whether its last message had {@link BusHeader#COMPARES_OWNERS}. */
+    public boolean comparesOwners;
+
+    /** The last digest that the node has told; null before the first one. */
+    public PingExtension.@Nullable VotingShards votingShards;
 
     /** Whether it has paused its writes. */
     public boolean paused;

@@ -25,6 +25,9 @@ public final class OwnHandOver {
      */
     public boolean abstains;
 
+    /** Whether the open claim of this node adds or removes a voter. */
+    public boolean changesVoters;
+
     /**
      * Slots that this node claims but has not told other nodes about. If {@code toldReplicas} is true, its own replicas know of
      * them.

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -131,9 +132,15 @@ public final class BusDecoder {
                 unsigned(in, BusLayout.BUS_PORT_AT),
                 unsigned(in, BusLayout.FLAGS_AT) & HEADER_FLAGS,
                 in.get(BusLayout.STATE_AT) == 0,
-                in.get(BusLayout.MESSAGE_FLAGS_AT) & 0xff
-                        | (unsigned(in, BusLayout.OWN_FLAGS_AT) & BusLayout.OWN_FLAGS_MASK) << BusLayout.OWN_MESSAGE_FLAGS_SHIFT,
+                messageFlags(in),
                 stamp(in));
+    }
+
+    private static int messageFlags(ByteBuffer in) {
+        int ofStamp = unsigned(in, BusLayout.STAMP_AT) == BusLayout.STAMP_MARK ? in.get(BusLayout.STAMP_FLAGS_AT) : 0;
+        return in.get(BusLayout.MESSAGE_FLAGS_AT) & 0xff
+                | (unsigned(in, BusLayout.OWN_FLAGS_AT) & BusLayout.OWN_FLAGS_MASK) << BusLayout.OWN_MESSAGE_FLAGS_SHIFT
+                | (ofStamp & BusLayout.STAMP_MESSAGE_FLAGS_MASK) << BusLayout.STAMP_MESSAGE_FLAGS_SHIFT;
     }
 
     private static BusHeader.@Nullable Stamp stamp(ByteBuffer in) {
@@ -249,6 +256,13 @@ public final class BusDecoder {
             case BusLayout.SHARD_ID -> {
                 atLeast(BusLayout.SHARD_ID_BYTES, from, to);
                 return new PingExtension.ShardId(id(in, from).hex());
+            }
+            case BusLayout.VOTING_SHARDS -> {
+                atLeast(Long.BYTES, from, to);
+                return new PingExtension.VotingShards(in.getLong(from));
+            }
+            case BusLayout.KNOWN_CLAIMS -> {
+                return new PingExtension.KnownClaims(Stream.iterate(from, at -> at < to, at -> at + Long.BYTES).map(in::getLong).toList());
             }
             case BusLayout.GRANTED -> {
                 atLeast(BusLayout.GRANTED_BYTES, from, to);

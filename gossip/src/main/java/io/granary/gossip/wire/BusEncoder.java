@@ -79,6 +79,8 @@ public final class BusEncoder {
             case PingExtension.ClientPort _ -> Short.BYTES;
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE_BYTES;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID_BYTES;
+            case PingExtension.VotingShards _ -> Long.BYTES;
+            case PingExtension.KnownClaims claims -> Long.BYTES * claims.fingerprints().size();
             case PingExtension.Granted _ -> BusLayout.GRANTED_BYTES;
             case PingExtension.EventInterest interest -> Integer.BYTES + interest.names().length();
             case PingExtension.SharedVersion shared -> Integer.BYTES + shared.version().length();
@@ -102,15 +104,15 @@ public final class BusEncoder {
         }
         putText(out.position(BusLayout.IP_AT), header.ip());
         if (header.stamp() != null) {
-            putStamp(out, header.stamp());
+            putStamp(out, header.stamp(), header.messageFlags());
         }
         putShort(out, BusLayout.SECOND_PORT_AT, header.secondPort());
         putShort(out, BusLayout.BUS_PORT_AT, header.busPort());
         putShort(out, BusLayout.FLAGS_AT, header.flags());
         out.put(BusLayout.STATE_AT, (byte) (header.ok() ? 0 : 1));
         out.put(BusLayout.MESSAGE_FLAGS_AT, (byte) header.messageFlags());
-        putShort(out, BusLayout.OWN_FLAGS_AT,
-                historyAge(header) << BusLayout.HISTORY_AGE_SHIFT | header.messageFlags() >> BusLayout.OWN_MESSAGE_FLAGS_SHIFT);
+        int ownFlags = header.messageFlags() >> BusLayout.OWN_MESSAGE_FLAGS_SHIFT & BusLayout.OWN_FLAGS_MASK;
+        putShort(out, BusLayout.OWN_FLAGS_AT, historyAge(header) << BusLayout.HISTORY_AGE_SHIFT | ownFlags);
     }
 
     private static int historyAge(BusHeader header) {
@@ -119,7 +121,7 @@ public final class BusEncoder {
         return epoch != ReplicationStatus.NO_EPOCH && age >= 0 && age < BusLayout.HISTORY_AGE_LIMIT ? (int) age + 1 : 0;
     }
 
-    private static void putStamp(ByteBuffer out, BusHeader.Stamp stamp) {
+    private static void putStamp(ByteBuffer out, BusHeader.Stamp stamp, int messageFlags) {
         putShort(out, BusLayout.STAMP_AT, BusLayout.STAMP_MARK);
         out.putLong(BusLayout.BOOT_AT, stamp.boot());
         out.putLong(BusLayout.SEQUENCE_AT, stamp.sequence());
@@ -127,6 +129,7 @@ public final class BusEncoder {
         putShort(out, BusLayout.PROMISE_AT, stamp.answered() == 0 ? stamp.voters() : stamp.promiseMs());
         out.put(BusLayout.STAMP_VERSION_AT, (byte) BusLayout.STAMP_VERSION);
         out.put(BusLayout.STAMP_FLAGS_AT, (byte) ((stamp.behind() ? BusLayout.STAMP_BEHIND : 0)
+                | messageFlags >> BusLayout.STAMP_MESSAGE_FLAGS_SHIFT & BusLayout.STAMP_MESSAGE_FLAGS_MASK
                 | (stamp.standing() ? BusLayout.STAMP_STANDING : 0)
                 | (stamp.sure() ? BusLayout.STAMP_SURE : 0)
                 | (stamp.counted() ? BusLayout.STAMP_COUNTED : 0)));
@@ -161,6 +164,8 @@ public final class BusEncoder {
                     out.putLong(forgotten.ttlS());
                 }
                 case PingExtension.ShardId shard -> putText(out, shard.id());
+                case PingExtension.VotingShards(long digest) -> out.putLong(digest);
+                case PingExtension.KnownClaims claims -> claims.fingerprints().forEach(out::putLong);
                 case PingExtension.Granted(SlotGrant grant) -> putGrant(out, grant);
                 case PingExtension.EventInterest(String names) -> putText(out.putInt(names.length()), names);
                 case PingExtension.SharedVersion(String version) -> putText(out.putInt(version.length()), version);
@@ -199,6 +204,8 @@ public final class BusEncoder {
             case PingExtension.ClientPort told -> told.tls() ? BusLayout.CLIENT_TLS_PORT : BusLayout.CLIENT_PORT;
             case PingExtension.ForgottenNode _ -> BusLayout.FORGOTTEN_NODE;
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID;
+            case PingExtension.VotingShards _ -> BusLayout.VOTING_SHARDS;
+            case PingExtension.KnownClaims _ -> BusLayout.KNOWN_CLAIMS;
             case PingExtension.Granted _ -> BusLayout.GRANTED;
             case PingExtension.EventInterest _ -> BusLayout.EVENT_INTEREST;
             case PingExtension.SharedVersion _ -> BusLayout.SHARED_VERSION;

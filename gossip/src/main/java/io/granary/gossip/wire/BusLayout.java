@@ -72,6 +72,11 @@ final class BusLayout {
 
     static final int STAMP_COUNTED = 8;
 
+    /** The two highest flags of the stamp are further message flags. */
+    static final int STAMP_MESSAGE_FLAGS_MASK = 0xc0;
+
+    static final int STAMP_MESSAGE_FLAGS_SHIFT = 18;
+
     static final int GOSSIP_BYTES = 104;
 
     /**
@@ -113,6 +118,12 @@ final class BusLayout {
 
     /** "Gt". The extension contains the length of the text, and the text. */
     static final int SHARED_VERSION = 0x4774;
+
+    /** The extension contains a digest of 8 bytes. */
+    static final int VOTING_SHARDS = 0x4780;
+
+    /** The extension contains fingerprints of 8 bytes each. */
+    static final int KNOWN_CLAIMS = 0x4781;
 
     static final int FORGOTTEN_NODE_BYTES = 48;
     static final int SHARD_ID_BYTES = 40;

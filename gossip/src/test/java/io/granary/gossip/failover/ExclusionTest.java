@@ -10,6 +10,7 @@ import io.granary.gossip.Output;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.machine.Peer;
 import io.granary.gossip.machine.Peer.Subject;
+import io.granary.gossip.state.KnownOwners;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,15 +80,15 @@ final class ExclusionTest {
     }
 
     @Test
-    void aClusterWhoseVotersDoNotTellAllOwnersExcludesNoReplica() {
+    void aLargeClusterWhoseVotersDoNotCompareOwnersExcludesNoReplica() {
         start(2);
-        for (int slot = 3; slot <= Votes.PRIMARIES_TOLD_MOST; slot++) {
+        for (int slot = 3; slot <= KnownOwners.ALL_TOLD_MOST; slot++) {
             addVoter(slot);
         }
         wantExclusion();
 
         assertThat(primary.sent(BusMessage.Heartbeat.class)).noneMatch(ping -> ping.header().requireStamp().sure());
-        assertThat(primary.gossip.hindrances().exclusion()).isEqualTo("the cluster has more than 25 primaries");
+        assertThat(primary.gossip.hindrances().exclusion()).contains("an earlier release");
     }
 
     private void start(int others) {

@@ -71,8 +71,8 @@ final class CalmClusterTest {
     void theFirstWriteGetsTheLeaseAfterARoundTrip(long seed) {
         startCalm(seed);
         SimulatedNode primary = simulation.node(1);
-        // until the last promises are over
-        simulation.run(1000);
+        // each of the rare pings gets a promise, too
+        within(5000, primary::leaseIsOver);
         assertThat(primary.holdsLease()).isFalse();
         within(20, primary::holdsLease);
     }

@@ -132,11 +132,15 @@ final class SimulatedNode implements Station {
     /** Whether the node may acknowledge writes, according to its own clock. If the lease rests, this renews it for later writes. */
     boolean holdsLease() {
         leaseUsedMs = clockMs();
-        boolean holds = clockMs() <= leaseUntilMs;
+        boolean holds = !leaseIsOver();
         if (!holds && !leaseNeeded) {
             lookForWrites();
         }
         return holds;
+    }
+
+    boolean leaseIsOver() {
+        return clockMs() > leaseUntilMs;
     }
 
     private void lookForWrites() {

@@ -82,12 +82,10 @@ final class SuccessorsInHandOverTest extends OnHandOverCluster {
         SimulatedNode ofTarget = replicasOf(target).getFirst();
         // a new voter delays its votes
         simulation.run(2 * NODE_TIMEOUT_MS);
-        Set<SimulatedNode> voters = watchVoters();
-        ofTarget.resume();
-        await(() -> voters.contains(successor));
         successor.pause();
-        simulation.network().cut(ofTarget, successor);
+        ofTarget.resume();
         await(() -> ofTarget.view().isMine(OF_TARGET));
+        simulation.network().cut(ofTarget, successor);
         successor.resume();
         await(() -> knowsOwner(ofTarget, MOVED, target));
         simulation.network().heal();

@@ -70,6 +70,8 @@ final class BusCodecTest {
                 new BusMessage.Heartbeat(MessageType.PONG, header, List.of(), List.of(
                         new PingExtension.EventInterest("c\0\1\0p\u00ff"),
                         new PingExtension.SharedVersion("c0ffee"),
+                        new PingExtension.VotingShards(-7),
+                        new PingExtension.KnownClaims(List.of(1L, Long.MIN_VALUE)),
                         new PingExtension.Granted(new SlotGrant(ONE, THREE.hex(), TWO, 11, SlotSet.of(0, 16383))))),
                 new BusMessage.Fail(header, TWO),
                 new BusMessage.Update(header, 9, THREE, SlotSet.range(0, 16383)),

@@ -1,0 +1,35 @@
+package io.granary.gossip.failover;
+
+import io.granary.gossip.state.ClusterState;
+
+/**
+ * The voters that have lost their last slots so recently that their promises may still be valid. If there are two, a majority of the
+ * remaining voters may have no member in common with the majority of a lease. So no node wins an election until these promises are over.
+ */
+final class DepartedVoters {
+    private final ClusterState state;
+
+    private int voters;
+    private int departed;
+    private long untilMs;
+
+    DepartedVoters(ClusterState state) {
+        this.state = state;
+    }
+
+    /** To be called after every input. */
+    void step() {
+        if (state.nowMs > untilMs) {
+            departed = 0;
+        }
+        if (state.size() < voters) {
+            departed += voters - state.size();
+            untilMs = Math.max(untilMs, state.nowMs + 2 * Promises.lengthMs(state));
+        }
+        voters = state.size();
+    }
+
+    boolean mayBackALease() {
+        return departed >= 2;
+    }
+}
