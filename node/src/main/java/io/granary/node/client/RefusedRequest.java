@@ -1,5 +1,6 @@
 package io.granary.node.client;
 
+import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -48,6 +49,7 @@ final class RefusedRequest extends ChannelInboundHandlerAdapter {
     @Override
     @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        Uncaught.reportIfBug(cause);
         context.close();
     }
 }

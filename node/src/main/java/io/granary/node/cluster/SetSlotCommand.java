@@ -13,6 +13,7 @@ import io.granary.node.client.BlockedCommand;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
+import io.granary.node.system.Uncaught;
 import io.granary.resp.Request;
 import io.granary.resp.RequestEncoder;
 import io.granary.slots.command.Arguments;
@@ -29,6 +30,7 @@ import io.granary.slots.keyspace.StripeLock;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.IntPredicate;
@@ -213,7 +215,8 @@ final class SetSlotCommand implements AutoCloseable {
         BlockedClient client = call.session().suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
         boolean mayLoseKeys = wish.verb().equals("MIGRATING") && StandaloneDatabases.isSlotOfServer(wish.slot());
         if (!mayLoseKeys && !tellsReplicas()) {
-            services.order(wish.request(keysLeft(keyspace, wish))).thenAccept(answer -> answer(client, answer));
+            CompletableFuture<Output.Answer> ordered = services.order(wish.request(keysLeft(keyspace, wish)));
+            ordered.thenRun(Uncaught.reporting(() -> answer(client, ordered.resultNow())));
             return;
         }
         try {

@@ -1,5 +1,6 @@
 package io.granary.node.http;
 
+import io.granary.node.system.Uncaught;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -77,6 +78,7 @@ final class MetricsConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        Uncaught.reportIfBug(cause);
         context.close();
     }
 }

@@ -307,6 +307,10 @@ final class KeyMigration {
             }
             SlotStore store = keyspace.store(transfer.database(), transfer.slot());
             arrived.forEach(key -> remove(store, key));
+        } catch (RuntimeException | Error fault) {
+            // a key may be deleted only here, or only in the log
+            services.faults().fatal("the deletions of MIGRATE", fault);
+            throw fault;
         } finally {
             lock.unlock();
         }

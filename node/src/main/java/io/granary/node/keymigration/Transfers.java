@@ -29,7 +29,7 @@ public final class Transfers implements AutoCloseable {
 
     public Transfers(TransferServices services) {
         this.services = services;
-        threads = services.faults().threads().vital().pool("migrate-", AT_ONCE, new ArrayBlockingQueue<>(WAITING_MAX));
+        threads = services.faults().threads().pool("migrate-", AT_ONCE, new ArrayBlockingQueue<>(WAITING_MAX));
         connections = new TargetConnections(services.clock());
     }
 

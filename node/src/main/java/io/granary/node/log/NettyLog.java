@@ -1,5 +1,8 @@
 package io.granary.node.log;
 
+import io.granary.node.system.Uncaught;
+import io.netty.util.concurrent.AbstractEventExecutor;
+import io.netty.util.concurrent.DefaultPromise;
 import io.netty.util.internal.logging.AbstractInternalLogger;
 import io.netty.util.internal.logging.InternalLogger;
 import io.netty.util.internal.logging.InternalLoggerFactory;
@@ -108,6 +111,11 @@ public final class NettyLog extends InternalLoggerFactory {
         @Override
         public void warn(String message, Throwable cause) {
             log.warning(message, cause);
+            // these classes catch what the tasks of event loops and the listeners of futures throw
+            boolean ofTask = name().equals(AbstractEventExecutor.class.getName()) || name().equals(DefaultPromise.class.getName());
+            if (ofTask && cause != null) {
+                Uncaught.report(cause);
+            }
         }
 
         private static String filled(String format, Object[] arguments) {

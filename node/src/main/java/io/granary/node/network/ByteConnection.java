@@ -1,5 +1,6 @@
 package io.granary.node.network;
 
+import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -64,6 +65,7 @@ public final class ByteConnection implements ReadableByteChannel {
         @Override
         @SuppressWarnings("deprecation") // the reading thread gets the reason
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            Uncaught.reportIfBug(cause);
             failure = SocketReason.of(cause);
             context.close();
         }

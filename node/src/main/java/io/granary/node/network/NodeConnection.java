@@ -1,5 +1,6 @@
 package io.granary.node.network;
 
+import io.granary.node.system.Uncaught;
 import io.granary.resp.Frame;
 import io.granary.resp.FrameDecoder;
 import io.granary.resp.RequestEncoder;
@@ -104,6 +105,7 @@ public final class NodeConnection implements AutoCloseable {
         @Override
         @SuppressWarnings("deprecation") // the reason is in the queue
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            Uncaught.reportIfBug(cause);
             if (end == null) {
                 endCause = cause;
             }

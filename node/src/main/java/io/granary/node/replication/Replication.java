@@ -11,6 +11,7 @@ import io.granary.node.network.PrimaryConnector;
 import io.granary.node.snapshot.Loading;
 import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.system.Clock;
+import io.granary.node.system.Uncaught;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.slots.keyspace.HeldLongException;
 import io.granary.slots.keyspace.Keyspace;
@@ -385,7 +386,7 @@ public final class Replication implements AutoCloseable {
             }
             onFollow.run();
             if (connects) {
-                earlier.thenRun(next::start);
+                earlier.thenRun(Uncaught.reporting(next::start));
             }
         };
     }

@@ -3,6 +3,7 @@ package io.granary.node.replication;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.network.BytePipe;
 import io.granary.node.priority.ThreadPriority;
+import io.granary.node.system.Uncaught;
 import io.granary.persistence.rdb.RdbReader;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -79,6 +80,7 @@ final class SnapshotTransfer {
         } catch (IOException e) {
             outcome.failed(String.valueOf(e.getMessage()));
         } catch (RuntimeException | Error e) {
+            Uncaught.reportIfBug(e);
             outcome.failed(e.toString());
         } finally {
             outcome.over();

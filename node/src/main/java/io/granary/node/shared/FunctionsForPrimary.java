@@ -6,6 +6,7 @@ import io.granary.node.client.BlockedClient;
 import io.granary.node.client.ClientSession;
 import io.granary.node.dispatch.WritesForPrimary;
 import io.granary.node.fault.NodeThreads;
+import io.granary.node.system.Uncaught;
 import io.granary.resp.Frame;
 import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
@@ -61,6 +62,7 @@ final class FunctionsForPrimary implements WritesForPrimary {
             Frame answer = nodes.askPrimary(primary, request);
             client.answer(reply -> write(answer, reply));
         } catch (IOException | RuntimeException failure) {
+            Uncaught.reportIfBug(failure);
             client.answer(reply -> reply.error(UNKNOWN + failure.getMessage()));
         }
     }

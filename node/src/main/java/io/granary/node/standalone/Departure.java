@@ -1,5 +1,6 @@
 package io.granary.node.standalone;
 
+import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -94,6 +95,7 @@ final class Departure extends ChannelInboundHandlerAdapter {
     @Override
     @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        Uncaught.reportIfBug(cause);
         context.close();
     }
 

@@ -5,6 +5,7 @@ import io.granary.gossip.NodeView;
 import io.granary.node.client.ClientProfile;
 import io.granary.node.client.LoopBuffers;
 import io.granary.node.network.NodeConnection;
+import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -161,6 +162,7 @@ final class Join extends ChannelInboundHandlerAdapter {
     @Override
     @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        Uncaught.reportIfBug(cause);
         context.close();
     }
 

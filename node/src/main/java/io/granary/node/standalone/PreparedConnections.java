@@ -3,6 +3,7 @@ package io.granary.node.standalone;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.node.network.NodeConnection;
+import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -180,6 +181,7 @@ final class PreparedConnections {
         @Override
         @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            Uncaught.reportIfBug(cause);
             context.close();
         }
     }

@@ -1,6 +1,7 @@
 package io.granary.node.standalone;
 
 import io.granary.node.client.LoopBuffers;
+import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
@@ -91,6 +92,7 @@ final class Reception extends ChannelInboundHandlerAdapter {
     @Override
     @SuppressWarnings("deprecation") // a broken connection is no event that an operator would act on
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        Uncaught.reportIfBug(cause);
         context.close();
     }
 }

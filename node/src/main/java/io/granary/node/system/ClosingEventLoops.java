@@ -6,7 +6,9 @@ import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.ScheduledFuture;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
@@ -36,7 +38,7 @@ public final class ClosingEventLoops extends MultiThreadIoEventLoopGroup {
         this(count, threads, transport, new ConcurrentHashMap<>());
     }
 
-    /** An event loop whose transport may run its tasks ({@link UringHandler}). */
+    /** An event loop whose transport may run its tasks ({@link UringHandler}). It reports the faults of scheduled tasks. */
     final class Loop extends SingleThreadIoEventLoop {
 
         private Loop(Executor threads, IoHandlerFactory transport) {
@@ -45,6 +47,33 @@ public final class ClosingEventLoops extends MultiThreadIoEventLoopGroup {
 
         void runTasks(long nanosMax) {
             runAllTasks(nanosMax);
+        }
+
+        @Override
+        public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+            return super.schedule(Uncaught.reporting(task), delay, unit);
+        }
+
+        @Override
+        public <V> ScheduledFuture<V> schedule(Callable<V> task, long delay, TimeUnit unit) {
+            return super.schedule(() -> {
+                try {
+                    return task.call();
+                } catch (RuntimeException | Error fault) {
+                    Uncaught.report(fault);
+                    throw fault;
+                }
+            }, delay, unit);
+        }
+
+        @Override
+        public ScheduledFuture<?> scheduleAtFixedRate(Runnable task, long delay, long period, TimeUnit unit) {
+            return super.scheduleAtFixedRate(Uncaught.reporting(task), delay, period, unit);
+        }
+
+        @Override
+        public ScheduledFuture<?> scheduleWithFixedDelay(Runnable task, long delay, long pause, TimeUnit unit) {
+            return super.scheduleWithFixedDelay(Uncaught.reporting(task), delay, pause, unit);
         }
     }
 

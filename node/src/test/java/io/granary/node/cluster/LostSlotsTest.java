@@ -13,8 +13,11 @@ import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.OwnChanges;
 import io.granary.node.config.Configuration;
+import io.granary.node.fault.Faults;
 import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
+import io.granary.node.process.Shutdown;
+import io.granary.node.system.Clock;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
@@ -92,6 +95,24 @@ final class LostSlotsTest {
             await().until(() -> keysIn(lost) == 0);
             assertThat(keysIn(arriving)).isOne();
             await().until(() -> slots.deleted() == 1);
+        }
+    }
+
+    @Test
+    void aFaultInADeletionEndsTheNode() {
+        int lost = put("lost");
+        owners[lost] = PEER;
+        ClusterView view = MadeUpView.of(ME, List.of(ME, PEER), owners, Map.of(), Map.of(), true, 1, 2);
+        Shutdown shutdown = new Shutdown();
+        Faults faults = new Faults(NodeLog.silent(), Clock.SYSTEM, shutdown, condition::halt);
+        try (LostSlots slots = new LostSlots(
+                keyspace, () -> view, new UnreadLog(), new OwnChanges(condition), Configuration.of().flag("lazyfree-lazy-server-del"),
+                unfinished(), () -> {
+                    throw new IllegalStateException("the log is broken");
+                }, _ -> true, () -> () -> true, NodeLog.silent(), faults.threads())) {
+            slots.resume();
+            slots.drop(new int[] {lost});
+            await().until(shutdown::isFailed);
         }
     }
 

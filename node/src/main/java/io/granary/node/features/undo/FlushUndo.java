@@ -86,7 +86,7 @@ public final class FlushUndo implements NodeFeature {
             Keyspace keyspace, NodeCondition condition, Configuration configuration, long memoryBytes, LongSupplier availableBytes,
             Services services) {
         this.keyspace = keyspace;
-        threads = services.faults().threads().vital().with(ThreadPriority.PROMPT);
+        threads = services.faults().threads().with(ThreadPriority.PROMPT);
         this.flushed = keyspace.flushed();
         this.condition = condition;
         this.seconds = configuration.number("undo-flush-seconds");

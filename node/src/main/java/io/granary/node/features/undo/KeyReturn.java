@@ -7,6 +7,7 @@ import io.granary.node.dispatch.BackgroundCommands;
 import io.granary.node.dispatch.InternalRequests;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.system.Clock;
+import io.granary.node.system.Deadline;
 import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.keyspace.DetachedTable;
@@ -142,13 +143,8 @@ final class KeyReturn {
 
     /** An operator who sees the end of the undo relies on the keys. So they have to outlive a crash as confirmed writes do. */
     private void awaitSafe(BackgroundCommands commands) {
-        long begunNanos = clock.nanos();
-        while (!commands.makeSafe()) {
-            if (clock.nanos() - begunNanos > TIMEOUT_NANOS) {
-                stop("the last keys are not in the append-only file, or not at enough replicas");
-                return;
-            }
-            LockSupport.parkNanos(RETRY_NANOS);
+        if (!Deadline.inNanos(clock, TIMEOUT_NANOS).await(RETRY_NANOS, commands::makeSafe)) {
+            stop("the last keys are not in the append-only file, or not at enough replicas");
         }
     }
 

@@ -4,11 +4,10 @@ import io.granary.node.client.BlockedClient;
 import io.granary.node.client.BlockedCommand;
 import io.granary.node.client.ClientSession;
 import io.granary.node.system.Clock;
+import io.granary.node.system.Deadline;
 import io.granary.resp.ReplyWriter;
 import java.util.Arrays;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -111,18 +110,11 @@ public final class Acknowledgements {
      */
     public boolean awaitAll(long timeoutMs) {
         long written = offset.getAsLong();
-        long end = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
         if (allReached(written)) {
             return true;
         }
         ask();
-        while (!allReached(written)) {
-            if (clock.nanos() - end >= 0 || Thread.currentThread().isInterrupted()) {
-                return false;
-            }
-            LockSupport.parkNanos(POLL_NANOS);
-        }
-        return true;
+        return Deadline.inMs(clock, timeoutMs).await(POLL_NANOS, () -> allReached(written));
     }
 
     // ---- clients that wait ----

@@ -14,12 +14,12 @@ import io.granary.node.replication.ReplicationLog;
 import io.granary.node.replication.replicas.Acknowledgements;
 import io.granary.node.shared.TravellingState;
 import io.granary.node.system.Clock;
+import io.granary.node.system.Deadline;
 import io.granary.slots.command.CommandTable;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
@@ -38,7 +38,7 @@ public record LinkServices(
         Supplier<DispatchServices> dispatch, TravellingState travelling) {
 
     private static final int LEASE_MS = 250;
-    private static final int LEASE_POLL_MS = 2;
+    private static final long LEASE_POLL_NANOS = 2_000_000;
     private static final long DISK_POLL_NANOS = 500_000;
 
     public NodeThreads threads() {
@@ -47,25 +47,19 @@ public record LinkServices(
 
     /** Whether this node surely is a primary. A lease that rests returns after one round trip, so this waits a moment. */
     boolean awaitLease() {
-        for (int waitedMs = 0; waitedMs < LEASE_MS && view.get().myself().isPrimary(); waitedMs += LEASE_POLL_MS) {
-            if (dispatch.get().lease().request()) {
-                return true;
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LEASE_POLL_MS));
-        }
-        return false;
+        BooleanSupplier replica = () -> !view.get().myself().isPrimary();
+        return Deadline.inMs(clock, LEASE_MS)
+                .await(LEASE_POLL_NANOS, () -> !replica.getAsBoolean() && dispatch.get().lease().request(), replica);
     }
 
     /** Waits until the replicas and the append-only file have all that this node has changed so far, or until the time is over. */
     void awaitStored(long timeoutMs) {
         long offset = history.offset();
-        long lateNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
-        boolean onDisk = durable.test(offset);
+        Deadline deadline = Deadline.inMs(clock, timeoutMs);
+        // this call starts the fsync, which then runs while the replicas answer
+        boolean atOnce = durable.test(offset);
         boolean replicated = acknowledgements.awaitAll(timeoutMs);
-        while (!onDisk && clock.nanos() - lateNanos < 0 && !Thread.currentThread().isInterrupted()) {
-            LockSupport.parkNanos(DISK_POLL_NANOS);
-            onDisk = durable.test(offset);
-        }
+        boolean onDisk = atOnce || deadline.await(DISK_POLL_NANOS, () -> durable.test(offset));
         if (!replicated || !onDisk) {
             log.notice("The state of the following has not reached " + (replicated ? "the disk" : "all replicas") + " within " + timeoutMs + " ms");
         }

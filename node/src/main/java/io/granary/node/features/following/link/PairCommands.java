@@ -8,6 +8,7 @@ import io.granary.node.features.following.Loss;
 import io.granary.node.features.following.Pair;
 import io.granary.node.features.following.PlanChanges;
 import io.granary.node.features.following.Site;
+import io.granary.node.system.Deadline;
 import io.granary.resp.Frame;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Body;
@@ -15,7 +16,6 @@ import io.granary.slots.command.Errors;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -101,14 +101,13 @@ final class PairCommands {
     }
 
     private void awaitPair(String id) throws IOException {
-        for (int waitedMs = 0; waitedMs < ANSWER_MS; waitedMs += POLL_MS) {
+        boolean known = Deadline.inMs(services.clock(), ANSWER_MS).await(TimeUnit.MILLISECONDS.toNanos(POLL_MS), () -> {
             Site site = following.site();
-            if (site != null && site.pair().id().equals(id)) {
-                return;
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
+            return site != null && site.pair().id().equals(id);
+        });
+        if (!known) {
+            throw new IOException("Node " + services.view().get().myself().address() + " has not heard of the pair");
         }
-        throw new IOException("Node " + services.view().get().myself().address() + " has not heard of the pair");
     }
 
     private void epoch(NodeCall call) {

@@ -13,6 +13,7 @@ import io.granary.node.features.following.SlotMarkers;
 import io.granary.node.features.following.link.StoredLink.State;
 import io.granary.node.features.following.link.SwitchPoint.Position;
 import io.granary.node.features.following.link.UpstreamServers.Server;
+import io.granary.node.system.Deadline;
 import io.granary.resp.Frame;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
@@ -26,7 +27,6 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -118,10 +118,7 @@ final class SiteSwitch {
 
     /** A node that has just returned is missing in the rounds for some seconds. A node that is down only delays the switch. */
     private void awaitWholeRound() {
-        long lateNanos = services.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(WHOLE_ROUND_MS);
-        while (!isWhole(watch.latest()) && services.clock().nanos() - lateNanos < 0) {
-            LockSupport.parkNanos(ROUND_POLL_NANOS);
-        }
+        Deadline.inMs(services.clock(), WHOLE_ROUND_MS).await(ROUND_POLL_NANOS, () -> isWhole(watch.latest()));
     }
 
     private static boolean isWhole(@Nullable Round round) {
@@ -188,13 +185,11 @@ final class SiteSwitch {
     }
 
     private void awaitLinks(List<SwitchReport> reports, long timeoutMs) throws IOException {
-        long lateNanos = services.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        Deadline deadline = Deadline.inMs(services.clock(), timeoutMs);
         for (SiteReport end : owners(reports)) {
-            while (runner.links().stream().noneMatch(link -> checkpoint(link, end) != null)) {
-                if (services.clock().nanos() - lateNanos >= 0 || !runner.runs(following.plan())) {
-                    throw new IOException("the last changes of " + end.server() + " have not arrived in time");
-                }
-                LockSupport.parkNanos(POLL_NANOS);
+            if (!deadline.await(POLL_NANOS, () -> runner.links().stream().anyMatch(link -> checkpoint(link, end) != null),
+                    () -> !runner.runs(following.plan()))) {
+                throw new IOException("the last changes of " + end.server() + " have not arrived in time");
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.granary.node.features.following.link;
 
 import io.granary.node.features.following.FollowPlan;
+import io.granary.node.system.Deadline;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
@@ -8,7 +9,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
@@ -167,11 +167,8 @@ final class TakeOver {
             if (!side.link.follows(side.upstream.primary().id())) {
                 throw new IOException(side.upstream.primary().server() + " has restarted or failed over, and the cluster does not have its data");
             }
-            while (!side.link.hasReached(side.upstream.offset())) {
-                if (closed.getAsBoolean() || services.clock().nanos() - lateNanos >= 0) {
-                    throw new IOException("the last changes of " + side.upstream.primary().server() + " did not arrive in time");
-                }
-                LockSupport.parkNanos(POLL_NANOS);
+            if (!new Deadline(services.clock(), lateNanos).await(POLL_NANOS, () -> side.link.hasReached(side.upstream.offset()), closed)) {
+                throw new IOException("the last changes of " + side.upstream.primary().server() + " did not arrive in time");
             }
         }
     }

@@ -6,12 +6,12 @@ import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.FollowedCommand;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.NodeConnection;
+import io.granary.node.system.Deadline;
 import io.granary.slots.command.CommandException;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -108,14 +108,7 @@ final class TakeOverRecovery {
      * a moment, or the plan has ended there, and this node will learn that soon.
      */
     private boolean disagrees(NodeView node, FollowPlan plan) {
-        long lateNanos = services.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(ANSWER_MS);
-        while (hasNoPlan(node, plan)) {
-            if (closed.getAsBoolean() || services.clock().nanos() - lateNanos >= 0) {
-                return true;
-            }
-            LockSupport.parkNanos(ASK_AGAIN_NANOS);
-        }
-        return false;
+        return !Deadline.inMs(services.clock(), ANSWER_MS).await(ASK_AGAIN_NANOS, () -> !hasNoPlan(node, plan), closed);
     }
 
     private boolean hasNoPlan(NodeView node, FollowPlan plan) {

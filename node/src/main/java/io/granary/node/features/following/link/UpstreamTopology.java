@@ -5,6 +5,7 @@ import io.granary.node.features.following.FollowPlan;
 import io.granary.node.features.following.link.UpstreamServers.Server;
 import io.granary.node.network.Login;
 import io.granary.node.network.NodeConnection;
+import io.granary.node.system.Uncaught;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
@@ -134,6 +135,10 @@ final class UpstreamTopology implements AutoCloseable {
                 break;
             } catch (IOException failure) {
                 reason = server + ": " + failure.getMessage();
+            } catch (RuntimeException fault) {
+                // the next server may answer, and the next round has to take place
+                Uncaught.report(fault);
+                reason = server + ": " + fault;
             }
         }
         synchronized (this) {
@@ -220,7 +225,7 @@ final class UpstreamTopology implements AutoCloseable {
             String[] words = line.split(" ");
             if (words.length >= FIRST_SLOT && words[2].contains("myself")) {
                 if (line.contains("[")) {
-                    throw new IOException("slots of " + words[1].split("@")[0] + " are moving: " + line.substring(line.indexOf('[')));
+                    throw new IOException("slots of " + words[1].split("@", -1)[0] + " are moving: " + line.substring(line.indexOf('[')));
                 }
                 return slots(words);
             }
@@ -230,7 +235,7 @@ final class UpstreamTopology implements AutoCloseable {
 
     /** Reads {@code 127.0.0.1:7001@17001,host}. */
     private static @Nullable Server server(String address, Server asked) {
-        String endpoint = address.split("[@,]")[0];
+        String endpoint = address.split("[@,]", -1)[0];
         int colon = endpoint.lastIndexOf(':');
         return colon < 0 ? null : Server.of(colon == 0 ? asked.host() : endpoint.substring(0, colon), endpoint.substring(colon + 1));
     }
@@ -242,7 +247,8 @@ final class UpstreamTopology implements AutoCloseable {
                 continue;
             }
             String[] ends = words[i].split("-");
-            if (!words[i].matches("\\d{1,5}(-\\d{1,5})?") || Integer.parseInt(ends[ends.length - 1]) >= Slot.COUNT) {
+            if (!words[i].matches("\\d{1,5}(-\\d{1,5})?") || Integer.parseInt(ends[ends.length - 1]) >= Slot.COUNT
+                    || Integer.parseInt(ends[0]) > Integer.parseInt(ends[ends.length - 1])) {
                 throw new IOException("the answer to CLUSTER NODES has the slots '" + words[i] + "'");
             }
             slots.set(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1]) + 1);

@@ -35,6 +35,17 @@ class UpstreamTopologyTest {
     }
 
     @Test
+    void aRangeThatEndsBeforeItBeginsIsRefused() {
+        assertThatThrownBy(() -> UpstreamTopology.parse("aaa 10.0.0.2:7002@17002 master - 0 0 2 connected 9-3\n", ASKED))
+                .isInstanceOf(IOException.class).hasMessageContaining("9-3");
+    }
+
+    @Test
+    void aNodeWithoutAnAddressIsLeftOut() throws IOException {
+        assertThat(UpstreamTopology.parse("aaa @ master - 0 0 2 connected 0-9\n", ASKED)).isEmpty();
+    }
+
+    @Test
     void anotherAnswerIsRefused() {
         assertThatThrownBy(() -> UpstreamTopology.parse("hello\n", ASKED)).isInstanceOf(IOException.class);
         assertThatThrownBy(() -> UpstreamTopology.parse("aaa 10.0.0.2:7002@17002 master - 0 0 2 connected 0-99999\n", ASKED))
