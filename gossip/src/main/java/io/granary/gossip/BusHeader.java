@@ -58,6 +58,9 @@ public record BusHeader(
     /** The sender gives no votes and no promises, because its claim changes the set of voters and is not confirmed yet. */
     public static final int ABSTAINS = 1 << 18;
 
+    /** The sender has {@code cluster-promise}. Release 0.3 does not say so. */
+    public static final int HAS_PROMISE = 1 << 19;
+
     /** The sender tells a node the owners that it has missed, in a cluster of any size. Release 0.3 does so up to 25 primaries. */
     public static final int COMPARES_OWNERS = 1 << 24;
 

@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * What keeps this node from serving, voting or being elected, as far as a {@link ClusterView} does not show it.
  *
- * @param behind whether this primary has started without all of its data, and serves no client
+ * @param behind whether this primary may have started without all of its data, and serves no client
  * @param awaited the nodes for which it waits then, because they may have more
  * @param confirming whether this primary waits for a majority to confirm its slots
  * @param contested whether a replica of this primary was voted for, so that the primary has no lease until the election is resolved

@@ -23,6 +23,9 @@ public sealed interface Input {
      */
     record StartedBehind() implements Input {}
 
+    /** As {@link StartedBehind}, but the files are those of an orderly shutdown. A later process may still have acknowledged more. */
+    record StartedWhole() implements Input {}
+
     /**
      * A link is gone, or could not be made; {@code refused} if the peer's host answered that no process listens on the
      * port.

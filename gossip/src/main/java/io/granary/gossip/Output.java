@@ -34,11 +34,14 @@ public sealed interface Output {
     /** Another node has a new process. If its host has lost its power, connections to the former process may still look open. */
     record Restarted(NodeId node) implements Output {}
 
+    /** The host of another node has begun or ceased to refuse connections. Its process may still run behind a firewall. */
+    record Refuses(NodeId node, boolean on) implements Output {}
+
     /** Delete the keys of slots that this node has lost to another. This always follows the view that names the new owner. */
     record DropKeys(int[] slots) implements Output {}
 
     /**
-     * This primary, which has {@linkplain Input.StartedBehind started without all of its data}, may serve the data that it has.
+     * This primary may serve the data with which it has started ({@link Input.StartedBehind}, {@link Input.StartedWhole}).
      * Before this output, or until it is told to follow another primary, it must not serve replicas either. The lease and the
      * view keep clients away.
      */

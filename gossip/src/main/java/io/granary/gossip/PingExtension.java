@@ -35,6 +35,12 @@ public sealed interface PingExtension {
     /** 40 hexadecimal digits. */
     record ShardId(String id) implements PingExtension {}
 
+    /** Another node of the receiver's shard. Only a Granary node gets this, while it is a primary that may have lost data. */
+    record ShardMember(NodeId id) implements PingExtension {}
+
+    /** {@link ReplicationStatus#epoch}, which the header cannot tell of an old history. Only Granary nodes exchange this. */
+    record HistoryEpoch(long epoch) implements PingExtension {}
+
     /** Slots that the sender is granting, or a grant of another node that the sender knows. Only Granary nodes exchange this. */
     record Granted(SlotGrant grant) implements PingExtension {}
 

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  * the offset up to which enough of them have its replication log. A write is acknowledged only when enough replicas have it. So
  * every replica that is elected has the write, too (see {@code failover.Completeness}).
  *
- * <p>A replica counts once it is in sync with this primary and the replicas were told so in the log. If its process has ended,
- * it no longer counts, because its next process may not stand for election before it is in sync again. If it cannot be reached,
- * it continues to count, since it may come back and be elected. {@link CountedSets} determines how many replicas must have a
- * write.
+ * <p>A replica counts once it is in sync with this primary and the replicas were told so in the log. It no longer counts when its next
+ * process has connected, because that process may not stand for election before it is in sync again. If it cannot be reached, it continues
+ * to count, since it may come back and be elected. This also holds if its host refuses connections, as firewalls do. {@link CountedSets}
+ * determines how many replicas must have a write.
  *
  * <p>A new primary begins with the replicas that its predecessor counted, and with the predecessor if that has not failed. All of
  * them must have a write, until each is connected and knows that it counts. Otherwise the new primary would be the only node with
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>With {@code cluster-write-quorum zones}, only replicas in another availability zone than the primary count, so only they may
  * be elected. If there is none, no write is acknowledged. So the loss of one zone loses no acknowledged write.
  *
- * <p>With {@code cluster-replica-exclusion}, a silent replica does not count for ever. This primary asks for a config epoch in which it has
+ * <p>A {@linkplain Surroundings#isSilent silent} replica does not count for ever. This primary asks for a config epoch in which it has
  * not named the replica ({@link #silentEpoch}), and tells a set without the replica in that epoch. The earlier sets end when the voters have
  * stored the epoch ({@link #epochConfirmed}; see {@code failover.Exclusion}). The replica counts again once it is in sync.
  */
@@ -69,14 +69,11 @@ public final class WriteQuorum {
         /** Whether only replicas in another availability zone count. */
         boolean countsOtherZones();
 
-        /** Whether a counted replica has confirmed nothing for so long that it may be excluded. */
+        /** Whether a counted replica seems to have failed, so that it may be excluded. */
         boolean isSilent(NodeId replica);
 
         /** How many replicas must still count after an exclusion. */
         long fewestCounted();
-
-        /** Whether it is certain that the process of a node that is not connected has ended. */
-        boolean hasEnded(NodeView node);
 
         /** Where the log ends. */
         long offset();
@@ -218,7 +215,7 @@ public final class WriteQuorum {
             boolean stays = known != null
                     && (follower != null || (session == null ? mayFollow(view, known) : follows(view, known)));
             boolean another = follower != null && session != null && !session.equals(follower.session());
-            if (known == null || !stays || another || follower == null && around.hasEnded(known)) {
+            if (!stays || another) {
                 gone.add(node);
             }
         }

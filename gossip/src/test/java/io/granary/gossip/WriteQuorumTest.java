@@ -25,7 +25,6 @@ final class WriteQuorumTest {
     private static final class Replicas implements WriteQuorum.Surroundings {
         final Map<NodeId, String> sessions = new HashMap<>();
         final Map<NodeId, Long> acknowledged = new HashMap<>();
-        final Set<NodeId> ended = new HashSet<>();
         final Set<NodeId> silent = new HashSet<>();
         int fewestCounted;
         long offset = 100;
@@ -54,11 +53,6 @@ final class WriteQuorumTest {
         @Override
         public long fewestCounted() {
             return fewestCounted;
-        }
-
-        @Override
-        public boolean hasEnded(NodeView node) {
-            return ended.contains(node.id());
         }
 
         @Override
@@ -123,17 +117,13 @@ final class WriteQuorumTest {
 
     /** A replica that is only cut off may still be elected. */
     @Test
-    void aDisconnectedReplicaCountsUntilItsProcessHasEnded() {
+    void aDisconnectedReplicaStillCounts() {
         beginAlone();
-        Peer replica = counted('a');
+        counted('a');
 
         replicas.sessions.clear();
         quorum.look(primary.view);
         assertEquals(0, quorum.reached());
-
-        replicas.ended.add(replica.id);
-        quorum.look(primary.view);
-        assertEquals(NO_REPLICA_NEEDED, quorum.reached());
     }
 
     @Test

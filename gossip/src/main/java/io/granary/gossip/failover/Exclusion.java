@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * replica then either is refused, or learns that it does not count. The voters store nothing but the epoch.
  *
  * <p>A VOTER'S SUCCESSOR learns the epoch from its own voters. Only nodes with {@link BusHeader#TELLS_ALL_OWNERS} pass it on, and in a large
- * cluster only those with {@link BusHeader#COMPARES_OWNERS}. While any other node is a member, no replica is excluded.
+ * cluster only those with {@link BusHeader#COMPARES_OWNERS}. While any other node is a member, only a refused connection leads to
+ * an exclusion.
  */
 final class Exclusion {
 
@@ -65,7 +66,7 @@ final class Exclusion {
     void tick() {
         long silentEpoch = state.data.replication.silentEpoch();
         boolean needed = silentEpoch != ReplicationStatus.NO_EPOCH && state.myself.isPrimary() && !state.data.behind;
-        String reason = needed ? findRefusal() : "";
+        String reason = needed && !hasRefusingNode() ? findRefusal() : "";
         if (!reason.isEmpty() && !reason.equals(refusal)) {
             state.warning("A silent replica cannot be excluded: " + reason);
         }
@@ -85,6 +86,11 @@ final class Exclusion {
     /** Why the cluster does not allow the exclusion that the write quorum waits for; empty if it does, or none is needed. */
     String refusal() {
         return refusal;
+    }
+
+    /** Other servers and earlier releases weaken the exclusion, but each killed replica would stop its shard without it. */
+    private boolean hasRefusingNode() {
+        return state.nodes().stream().anyMatch(node -> node.refuses && node.shard().equals(state.myself.shard()));
     }
 
     private String findRefusal() {

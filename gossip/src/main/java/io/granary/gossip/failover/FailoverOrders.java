@@ -5,6 +5,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Node;
+import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,14 +68,26 @@ public final class FailoverOrders {
                             + "Use CLUSTER FAILOVER TAKEOVER to let it take over all the same";
                 }
                 manual.force();
+                warnOfLoss(kind, primary);
             }
             case TAKEOVER -> {
                 state.notice("Taking over the master (user request).");
+                warnOfLoss(kind, primary);
                 epochs.bump();
                 role.succeed(primary, primary.slots());
             }
         }
         return null;
+    }
+
+    /** These orders overrule the write quorum. The offsets of the other nodes are those of their last messages. */
+    private void warnOfLoss(OperatorRequest.FailoverKind kind, Node primary) {
+        if (state.settings.replicas().writeQuorum()) {
+            Node best = state.nodes().stream().filter(node -> node != state.myself && node.shard().equals(primary.shard()))
+                    .max(Comparator.comparingLong(node -> node.offset)).orElse(primary);
+            state.warning("CLUSTER FAILOVER " + kind + " gives up the acknowledged writes after my offset " + state.myself.offset
+                    + ". Node " + best + " has last told the offset " + best.offset);
+        }
     }
 
     /** The last slot of this primary was given to another one. */

@@ -124,12 +124,12 @@ public final class OwnRole {
     }
 
     /**
-     * A replica that is not in step yet tells less than each node of its shard that has a later history. Its own offset may be higher, with
-     * writes that were never acknowledged. To be called after every input, before an election may begin.
+     * A replica that is not in step yet, and a primary that is behind, tell less than each node of their shard that has a later history.
+     * Their own offset may be higher, with writes that the shard has given up. To be called after every input, before an election may begin.
      */
     public void yieldToLaterHistories() {
         Node me = state.myself;
-        if (me.isReplica() && !state.data.replication.linked()) {
+        if (me.isReplica() ? !state.data.replication.linked() : state.data.behind) {
             for (Node node : state.nodes()) {
                 if (me.hasEarlierHistoryThan(node) && node.shard().equals(me.shard())) {
                     me.offset = Math.min(me.offset, Math.max(1, node.offset - 1));

@@ -1,14 +1,20 @@
 package io.granary.gossip.failover;
 
 import io.granary.gossip.BusHeader;
+import io.granary.gossip.BusMessage;
 import io.granary.gossip.NodeFlag;
+import io.granary.gossip.NodeId;
 import io.granary.gossip.Output;
+import io.granary.gossip.PingExtension;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.state.ClusterState;
+import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How a primary that has started again without all of its data gives up its role.
@@ -35,14 +41,13 @@ import java.util.Set;
  * offset may be higher than that of this primary. So each node also tells the epoch in which its history began. A node with an earlier
  * history never has more.
  *
- * <p>IF NO REPLICA TAKES OVER. The primary serves what it has once each of these nodes is known to have no more than itself, or
- * has failed and stayed away for long. It waits without limit in two cases, because only an operator can decide that the data is
- * not wanted (CLUSTER FORGET):
- * <ul>
- * <li>A replica is up, has more, and is not elected (nofailover, or no majority).
- * <li>With {@code cluster-write-quorum majority}, a node has failed, and it is not known that its process has ended. It may be
- *     stalled or cut off, and have writes in memory that were acknowledged because it has them.
- * </ul>
+ * <p>A FOLDER THAT WAS SET BACK looks like that of the last shutdown. So with a write quorum, each primary starts as behind. Its nodes file
+ * may lack a replica, so it also waits for the answers of a majority, which name the nodes of its shard. The folder may even be older than
+ * the promise. So no primary lets its replicas sync before these answers, and it is behind as soon as it hears a node with the promise.
+ *
+ * <p>IF NO REPLICA TAKES OVER. The primary serves what it has once each of these nodes is known to have no more than itself. Without a write
+ * quorum, it also gives up a node that has failed and stayed away for long. Otherwise it waits without limit, because only an operator can
+ * decide that the data are not wanted (CLUSTER FORGET). A refused connection proves nothing: the machine may be booting.
  */
 public final class StepDown {
 
@@ -61,6 +66,14 @@ public final class StepDown {
      */
     private final Set<Node> unheard = new HashSet<>();
 
+    /** The nodes that have answered a message with a sequence number above {@code askedFrom}. */
+    private final Set<Node> answered = new HashSet<>();
+    private long askedFrom;
+
+    /** The data of the start, while this primary trusts its files but does not know whether the cluster has a promise; otherwise null. */
+    private @Nullable ReplicationStatus trusted;
+    private boolean heardPromise;
+    private boolean whole;
     private long sinceMs;
     private long complainedMs;
 
@@ -69,11 +82,25 @@ public final class StepDown {
         this.messages = messages;
     }
 
+    /** This node has started with the files of an orderly shutdown. */
+    public void beginWhole() {
+        whole = true;
+        if (keepsAllWrites()) {
+            begin();
+        } else if (state.myself.isVoter() && !hasAnswers()) {
+            trusted = state.data.replication;
+        }
+    }
+
+    /** This node may lack writes that it has acknowledged. */
     public void begin() {
         if (!state.myself.isVoter()) {
             return;
         }
         state.data.behind = true;
+        trusted = null;
+        answered.clear();
+        askedFrom = messages.sequence();
         sinceMs = state.nowMs;
         complainedMs = state.nowMs;
         for (Node node : state.nodes()) {
@@ -81,17 +108,34 @@ public final class StepDown {
             if (node != state.myself && !node.isVoter() && related && !node.is(NodeFlag.HANDSHAKE)) {
                 unheard.add(node);
             }
+            Link link = node.openLink();
+            if (link != null && node.newest != null) {
+                messages.inquire(link);
+            }
         }
         state.changed();
-        if (awaited().isEmpty()) {
+        if (mayServe()) {
             serve();
+        } else if (whole) {
+            state.notice("This master serves no client before it knows that no replica has more data (cluster-write-quorum)");
         } else {
             state.warning("This master has started without all of its data: it serves no client while a replica may have more");
         }
     }
 
+    /** Whether no replica may copy this primary yet. */
+    public boolean doubts() {
+        return state.data.behind || trusted != null;
+    }
+
     /** A node has sent a message that is newer than all before. */
     void heard(Node sender, BusHeader header) {
+        heardPromise |= header.has(BusHeader.HAS_PROMISE);
+        if (trusted != null && heardPromise) {
+            state.myself.offset = trusted.offset();
+            state.myself.historyEpoch = trusted.epoch();
+            begin();
+        }
         // a node that still claims the slots of this one is its predecessor, and will follow it as soon as it knows better
         if (!header.isPrimary() || !header.slots().intersects(state.myself.slots())) {
             unheard.remove(sender);
@@ -101,9 +145,33 @@ public final class StepDown {
         }
     }
 
+    /** The newest message of a node is a heartbeat. The nodes of its gossip are known now. */
+    public void told(Node sender, BusMessage.Heartbeat heartbeat) {
+        if (!doubts()) {
+            return;
+        }
+        BusHeader.Stamp stamp = heartbeat.header().stamp();
+        if (stamp == null || stamp.answered() > askedFrom && !stamp.sure()) {
+            answered.add(sender);
+        }
+        for (PingExtension extension : heartbeat.extensions()) {
+            Node member = extension instanceof PingExtension.ShardMember(NodeId id) ? state.node(id) : null;
+            if (member != null && member != state.myself && member.dataReceivedMs == 0) {
+                unheard.add(member);
+            }
+        }
+    }
+
     /** To be called after every input. A primary that has lost its slots to another owner stops waiting for its replicas. */
     void step() {
-        if (state.data.behind && state.myself.isReplica()) {
+        if (trusted != null && (!state.myself.isVoter() || hasAnswers())) {
+            trusted = null;
+            state.out.add(new Output.ServeBehind());
+        } else if (trusted != null) {
+            // a replica that has just started would conclude that its data after this offset were given up
+            state.myself.offset = 0;
+            state.myself.historyEpoch = ReplicationStatus.NO_EPOCH;
+        } else if (state.data.behind && state.myself.isReplica()) {
             end();
         } else if (state.data.behind && !state.myself.isVoter()) {
             serve();
@@ -122,14 +190,29 @@ public final class StepDown {
             return;
         }
         List<Node> awaited = awaited();
-        if (awaited.isEmpty()) {
-            state.warning("No replica has more data than this master: it serves what it has");
+        if (mayServe()) {
+            state.out.log(whole ? Output.Level.NOTICE : Output.Level.WARNING,
+                    "No replica has more data than this master: it serves what it has");
             serve();
-        } else if (state.nowMs - complainedMs >= COMPLAINT_MS) {
+        } else if (!awaited.isEmpty() && state.nowMs - complainedMs >= COMPLAINT_MS) {
             complainedMs = state.nowMs;
             state.warning("Still waiting for node " + awaited.getFirst() + ", which may have more data. If it is lost for good, remove it with"
                     + " CLUSTER FORGET");
         }
+    }
+
+    private boolean keepsAllWrites() {
+        return state.settings.replicas().writeQuorum() || heardPromise;
+    }
+
+    private boolean mayServe() {
+        return awaited().isEmpty() && (!keepsAllWrites() || hasAnswers());
+    }
+
+    /** Whether a majority of the voters has answered. The only voter needs the answer of another node, unless all have failed. */
+    private boolean hasAnswers() {
+        return 1 + answered.stream().filter(Node::isVoter).count() >= state.quorum()
+                && (!answered.isEmpty() || state.nodes().stream().allMatch(node -> node == state.myself || node.isFailing()));
     }
 
     private void serve() {
@@ -144,7 +227,7 @@ public final class StepDown {
         messages.tellGranaryNodes();
     }
 
-    /** The nodes that may have more data than this primary, and must answer or replace it first. Without them, this primary may serve. */
+    /** The nodes that may have more data than this primary, and must answer or replace it first. */
     public List<Node> awaited() {
         return !state.data.behind ? List.of() : state.nodes().stream()
                 .filter(node -> node.primary == state.myself || unheard.contains(node))
@@ -154,7 +237,6 @@ public final class StepDown {
     /** Whether a node has failed and stayed away for so long that this primary no longer waits for its data. */
     private boolean isLost(Node node) {
         long awayMs = Math.max(4 * state.settings.nodeTimeoutMs(), AWAY_LEAST_MS);
-        boolean mayHaveMemory = state.settings.replicas().writeQuorum() && !node.refuses;
-        return node.isFailing() && !mayHaveMemory && state.nowMs - Math.max(sinceMs, node.dataReceivedMs) > awayMs;
+        return node.isFailing() && !keepsAllWrites() && state.nowMs - Math.max(sinceMs, node.dataReceivedMs) > awayMs;
     }
 }

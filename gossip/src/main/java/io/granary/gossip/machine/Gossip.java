@@ -146,9 +146,14 @@ public final class Gossip {
         return state.myself.id;
     }
 
-    /** Whether this primary serves no client, since it has started without all of its data. */
+    /** Whether this primary serves no client, since a replica may have more than the data with which it has started. */
     public boolean isBehind() {
         return state.data.behind;
+    }
+
+    /** Whether no replica may copy this primary before {@link Output.ServeBehind}. */
+    public boolean doubtsData() {
+        return safety.stepDown().doubts();
     }
 
     /** What keeps this node from serving, voting or being elected now. */
@@ -216,6 +221,7 @@ public final class Gossip {
         switch (input) {
             case Input.Started _ -> started();
             case Input.StartedBehind _ -> safety.stepDown().begin();
+            case Input.StartedWhole _ -> safety.stepDown().beginWhole();
             case Input.Tick _ -> tick();
             case Input.LinkUp up -> links.up(up.link(), up.localIp());
             case Input.LinkDown down -> linkDown(down);

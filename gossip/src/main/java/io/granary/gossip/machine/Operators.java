@@ -201,6 +201,9 @@ final class Operators {
         if (node == state.myself.primary) {
             return error("Can't forget my master!");
         }
+        if (state.settings.replicas().writeQuorum() && (node.isVoter() || state.data.behind)) {
+            state.warning("CLUSTER FORGET gives up the acknowledged writes that only node " + node + " has");
+        }
         blacklist.add(node.id);
         membership.remove(node);
         return saved();

@@ -115,9 +115,8 @@ final class Reception {
         // newer messages. It needs its epoch to count.
         epochs.heard(sender, message.header());
         if (news) {
+            sender.historyEpoch = historyEpoch(sender, message);
             sender.offset = message.header().offset();
-            BusHeader.Stamp stamp = message.header().stamp();
-            sender.historyEpoch = stamp == null ? ReplicationStatus.NO_EPOCH : stamp.historyEpoch();
             sender.offsetOfPrimary = message.header().isPrimary();
             safety.heard(sender, message.header());
             failures.heard(sender);
@@ -142,6 +141,20 @@ final class Reception {
                 // That the sender lives is all they say to the machine.
             }
         }
+    }
+
+    /** The header has no room for the epoch of an old history. It is then in some heartbeats, and holds until the offset changes. */
+    private static long historyEpoch(Node sender, BusMessage message) {
+        if (message instanceof BusMessage.Heartbeat heartbeat) {
+            for (PingExtension extension : heartbeat.extensions()) {
+                if (extension instanceof PingExtension.HistoryEpoch(long epoch)) {
+                    return epoch;
+                }
+            }
+        }
+        BusHeader header = message.header();
+        long told = header.stamp() == null ? ReplicationStatus.NO_EPOCH : header.stamp().historyEpoch();
+        return told == ReplicationStatus.NO_EPOCH && header.offset() == sender.offset ? sender.historyEpoch : told;
     }
 
     /** The member that a message names as its sender. Null for a stranger and for this node itself. */
@@ -245,6 +258,7 @@ final class Reception {
                 gossip(sender, entry);
             }
             extensions(link, sender, heartbeat);
+            safety.stepDown().told(sender, heartbeat);
             rollCall.heard(link, heartbeat);
         } else if (heartbeat.extensions().isEmpty()) {
             // an UPDATE about these nodes may follow
@@ -377,8 +391,8 @@ final class Reception {
                 case PingExtension.ForgottenNode forgotten -> forgotten(forgotten);
                 case PingExtension.EventInterest told -> eventInterest = told.names();
                 case PingExtension.SharedVersion told -> sharedVersion = told.version();
-                case PingExtension.Granted _, PingExtension.OfOwners _ -> {
-                    // these count in an old message, too, so they are handled elsewhere
+                case PingExtension.Granted _, PingExtension.OfOwners _, PingExtension.ShardMember _, PingExtension.HistoryEpoch _ -> {
+                    // other steps handle these; grants and owners count in an old message, too
                 }
             }
         }

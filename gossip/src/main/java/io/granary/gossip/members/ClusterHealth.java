@@ -80,7 +80,7 @@ public final class ClusterHealth {
     /** Why this node must not serve its slots yet, or empty. */
     private String ownDoubt() {
         if (state.data.behind) {
-            return "this master has started without all of its data, and a replica may have more";
+            return "this master has started again, and a replica may have more data";
         }
         return confirming() ? "a majority of the masters has not confirmed the slots of this one yet" : "";
     }

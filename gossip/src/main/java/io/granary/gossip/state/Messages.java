@@ -198,6 +198,8 @@ public final class Messages {
     private BusMessage.Heartbeat heartbeat(
             Link link, MessageType type, BusHeader header, boolean gossips, boolean readsExtensions, List<PingExtension> further) {
         List<GossipEntry> entries = gossips ? gossip.full(link.node) : gossip.contested(link.node);
+        extensions.awaitedBy(link.node).stream().limit(GossipSection.ENTRIES_LIMIT - entries.size()).map(gossip::entry)
+                .forEach(entries::add);
         // a node that is asked to confirm a grant has to know the grant
         boolean granting = header.requireStamp().sure() && !state.handOver.granting.isEmpty();
         boolean names = readsExtensions && (gossips || BusSender.isForeign(link));
@@ -206,7 +208,8 @@ public final class Messages {
                 type,
                 insider ? header.with(state.myself.slots()) : header,
                 entries,
-                names || granting ? Stream.concat(extensions.of(link).stream(), further.stream()).toList() : further);
+                names || granting || extensions.comparesData(link)
+                        ? Stream.concat(extensions.of(link).stream(), further.stream()).toList() : further);
     }
 
     // -- failures

@@ -105,11 +105,8 @@ public final class Node {
      */
     public long contestedEpoch;
 
-    /** Whether the node's host has refused the last connection: then its process has ended. */
+    /** Whether the node's host has refused the last connection. Firewalls and booting machines do so, too. */
     public boolean refuses;
-
-    /** Since when the node has refused every connection; only valid while it {@link #refuses}. */
-    public long refusedMs;
 
     /** When this node last sent gossip to the node. */
     public long gossipedMs;

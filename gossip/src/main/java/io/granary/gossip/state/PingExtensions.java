@@ -6,10 +6,11 @@ import io.granary.gossip.ReplicaPriority;
 import io.granary.gossip.SlotGrant;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The extensions after the gossip of a heartbeat: this node's names, zone and ports for clients, its grant of slots, forgotten nodes, the
- * keyspace events that its clients want, and the version of the shared document.
+ * keyspace events that its clients want, the version of the shared document, and what a primary needs that may have lost data.
  */
 final class PingExtensions {
 
@@ -63,9 +64,29 @@ final class PingExtensions {
         if (!sharedVersion.isEmpty() && receiver != null && receiver.newest != null) {
             extensions.add(new PingExtension.SharedVersion(sharedVersion));
         }
+        if (comparesData(link)) {
+            extensions.add(new PingExtension.HistoryEpoch(state.myself.historyEpoch));
+        }
+        awaitedBy(receiver).forEach(member -> extensions.add(new PingExtension.ShardMember(member.id)));
         extensions.addAll(blacklist.told());
         extensions.add(new PingExtension.ShardId(state.myself.shard()));
         return extensions;
+    }
+
+    /** Whether the receiver may compare its data with those of this node, because a primary may have lost some. */
+    boolean comparesData(Link link) {
+        Node receiver = link.node;
+        Node primary = state.myself.primary;
+        // a cluster with the promise has only Granary nodes, so even the first message may say this
+        return receiver != null && (receiver.newest != null || state.settings.promised())
+                && (receiver.behind || state.data.behind || primary != null && primary.behind);
+    }
+
+    /** The other nodes in the shard of a primary that may have lost data. Its own nodes file may be too old to name them. */
+    List<Node> awaitedBy(@Nullable Node receiver) {
+        return receiver == null || !receiver.behind ? List.of() : state.nodes().stream()
+                .filter(node -> node != state.myself && !node.isVoter() && node != receiver && node.shard().equals(receiver.shard()))
+                .toList();
     }
 
     private void addThoseOfValkey(List<PingExtension> extensions) {

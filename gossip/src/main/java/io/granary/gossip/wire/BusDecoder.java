@@ -264,6 +264,14 @@ public final class BusDecoder {
             case BusLayout.KNOWN_CLAIMS -> {
                 return new PingExtension.KnownClaims(Stream.iterate(from, at -> at < to, at -> at + Long.BYTES).map(in::getLong).toList());
             }
+            case BusLayout.SHARD_MEMBER -> {
+                atLeast(NodeId.LENGTH, from, to);
+                return new PingExtension.ShardMember(id(in, from));
+            }
+            case BusLayout.HISTORY_EPOCH -> {
+                atLeast(Long.BYTES, from, to);
+                return new PingExtension.HistoryEpoch(Math.max(ReplicationStatus.NO_EPOCH, in.getLong(from)));
+            }
             case BusLayout.GRANTED -> {
                 atLeast(BusLayout.GRANTED_BYTES, from, to);
                 SlotGrant grant = new SlotGrant(

@@ -81,6 +81,8 @@ public final class BusEncoder {
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID_BYTES;
             case PingExtension.VotingShards _ -> Long.BYTES;
             case PingExtension.KnownClaims claims -> Long.BYTES * claims.fingerprints().size();
+            case PingExtension.ShardMember _ -> NodeId.LENGTH;
+            case PingExtension.HistoryEpoch _ -> Long.BYTES;
             case PingExtension.Granted _ -> BusLayout.GRANTED_BYTES;
             case PingExtension.EventInterest interest -> Integer.BYTES + interest.names().length();
             case PingExtension.SharedVersion shared -> Integer.BYTES + shared.version().length();
@@ -166,6 +168,8 @@ public final class BusEncoder {
                 case PingExtension.ShardId shard -> putText(out, shard.id());
                 case PingExtension.VotingShards(long digest) -> out.putLong(digest);
                 case PingExtension.KnownClaims claims -> claims.fingerprints().forEach(out::putLong);
+                case PingExtension.ShardMember(NodeId id) -> putText(out, id.hex());
+                case PingExtension.HistoryEpoch(long epoch) -> out.putLong(epoch);
                 case PingExtension.Granted(SlotGrant grant) -> putGrant(out, grant);
                 case PingExtension.EventInterest(String names) -> putText(out.putInt(names.length()), names);
                 case PingExtension.SharedVersion(String version) -> putText(out.putInt(version.length()), version);
@@ -206,6 +210,8 @@ public final class BusEncoder {
             case PingExtension.ShardId _ -> BusLayout.SHARD_ID;
             case PingExtension.VotingShards _ -> BusLayout.VOTING_SHARDS;
             case PingExtension.KnownClaims _ -> BusLayout.KNOWN_CLAIMS;
+            case PingExtension.ShardMember _ -> BusLayout.SHARD_MEMBER;
+            case PingExtension.HistoryEpoch _ -> BusLayout.HISTORY_EPOCH;
             case PingExtension.Granted _ -> BusLayout.GRANTED;
             case PingExtension.EventInterest _ -> BusLayout.EVENT_INTEREST;
             case PingExtension.SharedVersion _ -> BusLayout.SHARED_VERSION;

@@ -119,6 +119,12 @@ final class BusLayout {
     /** "Gt". The extension contains the length of the text, and the text. */
     static final int SHARED_VERSION = 0x4774;
 
+    /** The extension contains a node ID. */
+    static final int SHARD_MEMBER = 0x477e;
+
+    /** The extension contains an epoch in 8 bytes. */
+    static final int HISTORY_EPOCH = 0x477f;
+
     /** The extension contains a digest of 8 bytes. */
     static final int VOTING_SHARDS = 0x4780;
 

@@ -166,6 +166,8 @@ final class CompletenessTest {
         primary.stamp = new BusHeader.Stamp(primary.busPort, ++sequence, 0, 0, false, true, false, false);
         primary.ping();
         isElected();
+        assertFalse(leads(), "the sibling may have counted since");
+        answers(50, asked(), false);
         assertTrue(leads());
     }
 
@@ -228,22 +230,12 @@ final class CompletenessTest {
         assertTrue(logged.contains("Replica " + sibling.id.hex() + " may have writes that I lack"), logged);
     }
 
-    @Test
-    void aReplicaWhoseProcessHasEndedIsNotWaitedForForLong() {
-        isAloneWithAPrimaryThatIsBehind();
-        keepsAsking(true, 20);
-        assertTrue(leads());
-    }
-
     /** It may come back with more data in its files. */
     @Test
-    void aReplicaIsNotGivenUpWhenItsProcessHasJustEnded() {
+    void aReplicaWhoseHostRefusesConnectionsMayHaveMore() {
         isAloneWithAPrimaryThatIsBehind();
-        keepsAsking(false, 20);
-        keepsAsking(true, 7);
+        keepsAsking(true, 40);
         assertFalse(leads());
-        keepsAsking(true, 20);
-        assertTrue(leads());
     }
 
     /** The log of the subject names this command. */
@@ -254,7 +246,7 @@ final class CompletenessTest {
         assertTrue(keepsAsking(false, 20).contains("send me CLUSTER FAILOVER FORCE"));
         assertFalse(leads());
         assertEquals("OK", subject.ask(new OperatorRequest.Failover(OperatorRequest.FailoverKind.FORCE)));
-        keepsAsking(false, 1);
+        assertTrue(keepsAsking(false, 1).contains("FORCE gives up the acknowledged writes after my offset 100"));
         assertTrue(leads());
     }
 

@@ -54,7 +54,7 @@ final class FailoverChaos implements Invariant {
     /** Injects or ends one fault, and lets some time pass. */
     void step() {
         SimulatedNode node = mishaps.any();
-        switch (random.nextInt(14)) {
+        switch (random.nextInt(15)) {
             case 0 -> mishaps.partition();
             case 1, 2 -> simulation.network().cut(node, mishaps.any());
             case 3, 4 -> simulation.network().heal();
@@ -64,6 +64,7 @@ final class FailoverChaos implements Invariant {
             case 10 -> node.disk().full(random.nextInt(4) == 0);
             case 11 -> order(node);
             case 12 -> ambushes = 3;
+            case 13 -> mishaps.reject(node);
             default -> badWires();
         }
         long ms = random.nextBoolean() ? random.nextLong(400) : random.nextLong(3 * nodeTimeoutMs);

@@ -34,6 +34,13 @@ final class Mishaps {
         simulation.network().partition(shuffled.subList(0, cut), shuffled.subList(cut, shuffled.size()));
     }
 
+    /** A firewall rejects the connections between a node and all others, or about half of them. */
+    void reject(SimulatedNode node) {
+        boolean all = random.nextBoolean();
+        simulation.network().reject(node,
+                simulation.nodes().stream().filter(other -> other != node && (all || random.nextBoolean())).toList());
+    }
+
     void pauseOrResume(SimulatedNode node) {
         if (node.fate() == SimulatedNode.Fate.RUNNING) {
             node.pause();

@@ -7,6 +7,7 @@ import io.granary.gossip.wire.BusEncoder;
 import io.granary.gossip.wire.BusFrame;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * The connections between the stations. Without faults, a connection behaves like TCP: messages arrive in order and are never lost.
@@ -57,6 +59,7 @@ final class SimulatedNetwork {
     private final Map<String, SimulatedNode> nodesByClientAddress = new HashMap<>();
     private final Map<Station, Map<Long, End>> ends = new HashMap<>();
     private final Set<Wire> cut = new HashSet<>();
+    private final Set<Wire> rejected = new HashSet<>();
     private Faults faults = Faults.NONE;
     private boolean encoding = true;
     private long messages;
@@ -111,7 +114,17 @@ final class SimulatedNetwork {
         }));
     }
 
+    /** As {@link #partition}, but a firewall resets the connections and refuses new ones. */
+    void reject(Station one, List<? extends Station> others) {
+        partition(List.of(one), others);
+        others.forEach(other -> rejected.addAll(List.of(new Wire(one, other), new Wire(other, one))));
+        List<End> reset = ends.get(one).values().stream().filter(near -> others.contains(near.other.node))
+                .sorted(Comparator.comparingLong(near -> near.link)).flatMap(near -> Stream.of(near, near.other)).toList();
+        reset.forEach(this::end);
+    }
+
     void heal() {
+        rejected.clear();
         cut.clear();
     }
 
@@ -136,7 +149,9 @@ final class SimulatedNetwork {
     void connect(Station from, long link, String host, int busPort) {
         Station to = nodes.get(host + ":" + busPort);
         End near = new End(from, link);
-        if (to == null || isCut(from, to) || isCut(to, from) || to.isUnreachable()) {
+        if (rejected.contains(new Wire(from, to))) {
+            timeline.in(delay(), () -> tell(near, new Input.LinkDown(link, true)));
+        } else if (to == null || isCut(from, to) || isCut(to, from) || to.isUnreachable()) {
             timeline.in(CONNECT_TIMEOUT_MS, () -> tell(near, new Input.LinkDown(link, false)));
         } else {
             timeline.in(delay(), () -> {
@@ -223,12 +238,18 @@ final class SimulatedNetwork {
     private void hangUp(End far) {
         long arrivalMs = Math.max(timeline.nowMs() + delay(), far.lastArrivalMs);
         timeline.in(arrivalMs - timeline.nowMs(), () -> {
-            if (!far.closed && !isCut(far.other.node, far.node)) {
-                far.closed = true;
-                ends.get(far.node).remove(far.link);
-                tell(far, new Input.LinkDown(far.link, false));
+            if (!isCut(far.other.node, far.node)) {
+                end(far);
             }
         });
+    }
+
+    private void end(End end) {
+        if (!end.closed) {
+            end.closed = true;
+            ends.get(end.node).remove(end.link);
+            tell(end, new Input.LinkDown(end.link, false));
+        }
     }
 
     /** Closes all connections of a node. {@code silently}: the machine has lost power, so its peers get no notice. */

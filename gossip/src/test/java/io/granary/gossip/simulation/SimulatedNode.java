@@ -50,6 +50,7 @@ final class SimulatedNode implements Station {
     private final SimulatedReplication replication;
     private final Queue<Runnable> interrupted = new ArrayDeque<>();
     private final Queue<Input> backlog = new ArrayDeque<>();
+    private final Map<NodeId, Boolean> refusals = new HashMap<>();
     private final Map<Long, Consumer<Output.Answer>> questions = new HashMap<>();
     private GossipSettings settings;
     private Fate fate = Fate.KILLED;
@@ -219,6 +220,7 @@ final class SimulatedNode implements Station {
         leaseUsedMs = clockMs();
         leaseNeeded = true;
         tickMs = TICK_MS;
+        refusals.clear();
         handle(new Input.Started());
         if (content != null) {
             replication.startBehind();
@@ -226,6 +228,10 @@ final class SimulatedNode implements Station {
             handle(new Input.StartedBehind());
         }
         scheduleTick(random.nextLong(TICK_MS));
+    }
+
+    boolean isRefusedBy(NodeId other) {
+        return refusals.getOrDefault(other, false);
     }
 
     /** Whether the machine needs ticks less often, because the cluster is calm. */
@@ -354,6 +360,7 @@ final class SimulatedNode implements Station {
             case Output.Lease(long untilMs) -> leaseUntilMs = untilMs;
             case Output.Reelected(long epoch) -> replication.beginHistory(epoch);
             case Output.EpochConfirmed(long epoch) -> replication.epochConfirmed(view, epoch);
+            case Output.Refuses(NodeId other, boolean on) -> refusals.put(other, on);
             case Output.ServeBehind _ -> replication.serve();
             case Output.Answer answer -> {
                 Consumer<Output.Answer> asker = questions.remove(answer.number());

@@ -3,7 +3,6 @@ package io.granary.gossip.simulation;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.CountedReplicas;
 import io.granary.gossip.NodeId;
-import io.granary.gossip.NodeView;
 import io.granary.gossip.WriteQuorum;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -138,18 +137,12 @@ final class SimulatedQuorum implements WriteQuorum.Surroundings {
     public boolean isSilent(NodeId replica) {
         long progressMs = acknowledgements.entrySet().stream().filter(each -> each.getKey().id().equals(replica))
                 .mapToLong(each -> each.getValue().progressMs).findAny().orElse(activeSinceMs);
-        return node.clockMs() - progressMs > silentMs;
+        return node.clockMs() - progressMs > silentMs || node.isRefusedBy(replica);
     }
 
     @Override
     public long fewestCounted() {
         return 0;
-    }
-
-    @Override
-    public boolean hasEnded(NodeView view) {
-        return simulation.nodes().stream().anyMatch(each -> each.id().equals(view.id())
-                && each.fate() == SimulatedNode.Fate.KILLED && simulation.network().connects(node, each));
     }
 
     @Override

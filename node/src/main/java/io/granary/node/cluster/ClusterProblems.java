@@ -82,8 +82,9 @@ public final class ClusterProblems implements ProblemSource {
         }
         if (hindrances.behind()) {
             List<NodeView> awaited = known(view, hindrances.awaited().stream()).toList();
-            report.addForOwnSlots(Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(false), "has started without all of its data, and waits for "
-                            + (awaited.isEmpty() ? "a replica" : String.join(" and ", addresses(awaited.stream()))) + ", which may have more")
+            report.addForOwnSlots(Problem.of(ProblemCode.AWAITS_REPLICA, whenDown(false), "has started again, and waits for "
+                            + (awaited.isEmpty() ? "a majority to name its replicas" : String.join(" and ", addresses(awaited.stream())))
+                            + ", which may have more data")
                     .with(addresses(awaited.stream().filter(node -> isSilent(node) || !node.linked()))));
         } else if (reachable > view.size() / 2 && hindrances.confirming()) {
             report.addForOwnSlots(Problem.of(ProblemCode.UNCONFIRMED_SLOTS, whenDown(false),

@@ -11,6 +11,7 @@ import io.granary.node.fault.NodeThreads;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.replication.Replication;
 import io.granary.node.replication.replicas.Replicas;
+import io.granary.node.replication.replicas.Replicas.Refused;
 import io.granary.node.snapshot.Loading;
 import io.granary.node.snapshot.ObsoleteFiles;
 import io.granary.node.system.Clock;
@@ -150,6 +151,11 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     }
 
     @Override
+    public void refuses(NodeId node, boolean on) {
+        roles.execute(() -> replicas.quorum().refuses(node, on));
+    }
+
+    @Override
     public void replaced() {
         if (successorLetsWait) {
             successorLetsWait = false;
@@ -170,7 +176,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     @Override
     public void follow(NodeId primary, String host, int port) {
         endLease();
-        replicas.refuseSyncs(false);
+        replicas.refuseSyncs(Refused.NONE);
         turns.incrementAndGet();
         roles.execute(() -> {
             try {
@@ -269,10 +275,11 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
             obsolete.loaded();
         }
         toLoad = file;
-        if (!file.whole()) {
+        boolean doubted = !file.whole() || condition.writeQuorum();
+        if (doubted) {
             replication.dataset().startedBehind();
         }
-        replicas.refuseSyncs(!file.whole());
+        replicas.refuseSyncs(doubted ? Refused.ALL : Refused.MEMBERS);
         return !file.whole();
     }
 
@@ -286,13 +293,13 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
         obsolete.confirmed();
         roles.execute(() -> {
             replication.dataset().serveBehind();
-            replicas.refuseSyncs(false);
+            replicas.refuseSyncs(Refused.NONE);
         });
     }
 
     @Override
     public void admitReplicas() {
-        replicas.refuseSyncs(false);
+        replicas.refuseSyncs(Refused.NONE);
     }
 
     @Override

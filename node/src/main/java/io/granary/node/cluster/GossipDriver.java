@@ -155,12 +155,11 @@ public final class GossipDriver {
             bus.bind(addresses, busPort);
             run(() -> {
                 handle(new Input.Started());
-                if (replication.startedBehind()) {
-                    handle(new Input.Replicated(replication.status()));
-                    handle(new Input.StartedBehind());
-                    if (!loaded.isBehind()) {
-                        replication.admitReplicas();
-                    }
+                boolean behind = replication.startedBehind();
+                handle(new Input.Replicated(replication.status()));
+                handle(behind ? new Input.StartedBehind() : new Input.StartedWhole());
+                if (!loaded.doubtsData()) {
+                    replication.admitReplicas();
                 }
                 // not before: what a peer says is for a machine that knows itself
                 bus.letIn();
@@ -491,6 +490,7 @@ public final class GossipDriver {
             case Output.Save save -> store.save(save, this::saved);
             case Output.Publish(ClusterView view) -> publish(view);
             case Output.Restarted(NodeId node) -> onRestart.accept(node);
+            case Output.Refuses(NodeId node, boolean on) -> replication.refuses(node, on);
             case Output.DropKeys(int[] slots) -> shown.drop(slots);
             case Output.Promote(long epoch) -> promote(epoch);
             case Output.Reelected(long epoch) -> replication.reelected(epoch);

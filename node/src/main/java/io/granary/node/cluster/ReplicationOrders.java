@@ -23,6 +23,9 @@ interface ReplicationOrders {
     /** A majority has stored this config epoch of this primary, so that the write quorum may go on without silent replicas. */
     default void epochConfirmed(long epoch) {}
 
+    /** The host of a node has begun or ceased to refuse connections. */
+    default void refuses(NodeId node, boolean on) {}
+
     /** Called after a promotion, when clients see this node as a primary. */
     default void promoted() {}
 
@@ -68,10 +71,10 @@ interface ReplicationOrders {
         return false;
     }
 
-    /** Lets a primary that started without a part of its data serve what it has, and its replicas too: no other node has more. */
+    /** Lets a primary serve the data with which it has started, and its replicas too: no other node has more. */
     default void serveBehind() {}
 
-    /** Lets replicas copy the data of this node: it started without a part of them, but waits for no node that has more. */
+    /** Lets replicas copy the data of this node: it waits for no node that has more. */
     default void admitReplicas() {}
 
     /** Lets no new write to these slots begin, except writes of earlier orders. A view that shows these slots follows. */

@@ -296,10 +296,13 @@ public final class Dataset {
      * those of its predecessor. To be called before any replica may sync.
      */
     public void serveBehind() {
+        if (!behind) {
+            return;
+        }
         keyspace.lockAll();
         try {
             ReplicationPoint file = begunAt;
-            if (behind && file != null) {
+            if (file != null) {
                 if (history.offset() == file.offset() && history.ids().previousId().equals(file.id())) {
                     // the ID of the start has named no write, and the second ID stays that of the file
                     history.unrename();

@@ -224,6 +224,14 @@ final class DurableCluster implements AutoCloseable {
         }
     }
 
+    /** A firewall rejects the connections between a node and some others. */
+    static void reject(DurableNode node, List<DurableNode> others) {
+        others.stream().filter(other -> other != node).forEach(other -> {
+            node.host().rejectTowards(other.host());
+            other.host().rejectTowards(node.host());
+        });
+    }
+
     /** Repairs the links between some nodes. */
     void connect(List<DurableNode> group) {
         group.forEach(one -> group.stream().filter(other -> other != one).forEach(other -> one.host().healTowards(other.host())));

@@ -8,6 +8,7 @@ import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.EmbeddedMachine;
+import io.granary.node.trial.FolderCopy;
 import io.granary.node.trial.TrialDisk;
 import java.nio.file.Path;
 import java.util.List;
@@ -63,6 +64,11 @@ final class DurableNode extends EmbeddedMachine {
     void loseData() {
         kill();
         disk().erase(folder, Set.of("log", "nodes.conf"));
+    }
+
+    /** Copies the folder of this node, which must be down. */
+    FolderCopy copyFolder() {
+        return FolderCopy.of(folder, disk());
     }
 
     @Override

@@ -25,6 +25,8 @@ public final class Host {
     private final List<Endpoint> endpoints = new ArrayList<>();
     /** The hosts that get no packets from this one. */
     private final List<Host> cutOff = new ArrayList<>();
+    /** The hosts whose connections with this one a firewall rejects. */
+    private final List<Host> rejected = new ArrayList<>();
     /** The cables that lead to distant hosts. */
     private final Map<Host, Cable> cables = new HashMap<>();
     private final boolean ofClients;
@@ -109,6 +111,11 @@ public final class Host {
         }
     }
 
+    /** The machine has power and a network again, but no process yet. So it refuses connections. */
+    public void boot() {
+        powered = true;
+    }
+
     /** How many processes of this host have been killed. */
     public int kills() {
         return kills;
@@ -176,7 +183,18 @@ public final class Host {
         cutOff.add(other);
     }
 
+    /** A firewall resets the connections with another host, and refuses the new ones that this host makes to it. */
+    public void rejectTowards(Host other) {
+        rejected.add(other);
+        resetConnectionsWith(other);
+    }
+
+    boolean isRejectedTowards(Host other) {
+        return rejected.contains(other);
+    }
+
     public void healTowards(Host other) {
+        rejected.removeIf(each -> each == other);
         cutOff.removeIf(each -> each == other);
     }
 

@@ -67,7 +67,7 @@ final class TcpSocket extends Endpoint {
         peer.remotePort = port;
         peer.connected = true;
         TcpListener listener = network.listener(remoteHost, remotePort);
-        if (listener == null) {
+        if (listener == null || host.isRejectedTowards(remoteHost)) {
             peer.vanish();
             peer.send(() -> fail(REFUSED));
         } else {

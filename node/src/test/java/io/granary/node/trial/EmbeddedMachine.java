@@ -1,6 +1,7 @@
 package io.granary.node.trial;
 
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.embedded.LastSteps;
 import io.granary.node.simulation.Host;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,8 @@ public class EmbeddedMachine extends JvmMachine {
 
     @Override
     public final void terminate() {
-        throw new UnsupportedOperationException("an embedded node has no process that could end; kill it");
+        run(() -> LastSteps.take(node));
+        kill();
     }
 
     @Override

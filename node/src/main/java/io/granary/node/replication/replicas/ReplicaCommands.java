@@ -156,14 +156,14 @@ public final class ReplicaCommands {
         if (replicas.isFailingOver()) {
             throw new CommandException("NOMASTERLINK Can't SYNC while failing over");
         }
-        if (replicas.refusing()) {
+        ReplicaCapabilities terms = terms(session.channel());
+        if (replicas.refuses(terms)) {
             throw new CommandException("NOMASTERLINK Can't SYNC while a replica may have more data than its master");
         }
         ReplicationState state = replication.state();
         if (state.isReplica() && !state.connected()) {
             throw new CommandException("NOMASTERLINK Can't SYNC while not connected with my master");
         }
-        ReplicaCapabilities terms = terms(session.channel());
         if (terms.filtered() && !terms.endMark()) {
             throw Errors.err("Filtered replica requires EOF capability");
         }

@@ -8,9 +8,8 @@ import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.node.log.NodeLog;
-import io.granary.node.network.SourceAddress;
-import io.granary.node.replication.LogReader;
 import io.granary.node.replication.HistoryIds;
+import io.granary.node.replication.LogReader;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.snapshot.Snapshots;
 import io.granary.node.system.Clock;
@@ -46,8 +45,11 @@ public final class Replicas {
     private final SyncCounts counts = new SyncCounts();
     private final ReplicaLevels levels;
     private final ReplicaDatabases databases;
-    private volatile boolean refusing;
+    private volatile Refused refused = Refused.NONE;
     private volatile boolean failingOver;
+
+    /** Whose syncs this node refuses. Backups and servers outside of the cluster are no members. */
+    public enum Refused { NONE, MEMBERS, ALL }
 
     /**
      * What {@code cluster-write-quorum} needs.
@@ -75,7 +77,7 @@ public final class Replicas {
         good = new GoodReplicas(links::replicas, settings, condition);
         quorum = new WriteQuorumGate(
                 parts.view(), parts.before(), links::replicas, requests, new QuorumQuestions(requests, this::ask, clock),
-                history, condition, parts.gate(), good, new EndedProcesses(new SourceAddress(configuration)), clock, log, configuration);
+                history, condition, parts.gate(), good, clock, log, configuration);
         backlog = new Backlog(history, links, settings, keyspace, condition, ids, clock, log);
         awaited = new AwaitedReplica(history, backlog, settings, clock);
         partialSyncs = new PartialSyncs(history, log);
@@ -278,13 +280,14 @@ public final class Replicas {
         }
     }
 
-    /** Sets whether syncs are refused, because other nodes may have more data than this one. */
-    public void refuseSyncs(boolean on) {
-        refusing = on;
+    /** Sets whose syncs are refused, because other nodes may have more data than this one. */
+    public void refuseSyncs(Refused whose) {
+        refused = whose;
     }
 
-    boolean refusing() {
-        return refusing;
+    boolean refuses(ReplicaCapabilities terms) {
+        Refused whose = refused;
+        return whose == Refused.ALL || whose == Refused.MEMBERS && terms.identity() != null;
     }
 
     /** Called ten times a second, or once in an idle node, always on the same event loop. */

@@ -8,7 +8,6 @@ import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.WriteQuorum;
 import io.granary.node.client.ReplyGate;
 import io.granary.node.condition.NodeCondition;
-import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.ChangeListener;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
@@ -58,13 +57,11 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
     private final NodeCondition condition;
     private final Supplier<ReplyGate> gate;
     private final GoodReplicas good;
-    private final EndedProcesses ended;
     private final Clock clock;
     private final NodeLog log;
     private final Configuration configuration;
     private final LongSetting patienceMs;
     private final TextSetting zone;
-    private final BooleanSetting exclusion;
     /** Its monitor guards it and the fields that follow. */
     private final WriteQuorum quorum = new WriteQuorum(this);
     private final SilentReplicas silence;
@@ -93,7 +90,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
             Supplier<@Nullable ClusterView> view, Supplier<@Nullable CountedReplicas> before,
             Supplier<ReplicaLink[]> replicas, StreamRequests stream, QuorumQuestions questions,
             ReplicationLog history, NodeCondition condition, Supplier<ReplyGate> gate, GoodReplicas good,
-            EndedProcesses ended, Clock clock, NodeLog log, Configuration configuration) {
+            Clock clock, NodeLog log, Configuration configuration) {
         this.view = view;
         this.before = before;
         this.replicas = replicas;
@@ -103,14 +100,12 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         this.condition = condition;
         this.gate = gate;
         this.good = good;
-        this.ended = ended;
         this.clock = clock;
         this.log = log;
         this.configuration = configuration;
         patienceMs = configuration.number("cluster-node-timeout");
         zone = configuration.text("availability-zone");
-        silence = new SilentReplicas(patienceMs, clock);
-        exclusion = configuration.flag("cluster-replica-exclusion");
+        silence = new SilentReplicas(patienceMs, configuration.flag("cluster-replica-exclusion"), clock);
         ChangeListener changed = () -> {
             configure();
             look();
@@ -153,6 +148,16 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
             ClusterView now = view.get();
             if (active && now != null && now.myself().isPrimary()) {
                 quorum.epochConfirmed(now, epoch);
+                look();
+            }
+        }
+    }
+
+    /** The host of a node has begun or ceased to refuse connections. */
+    public void refuses(NodeId node, boolean on) {
+        synchronized (quorum) {
+            silence.refuses(node, on);
+            if (quorum.counts(node)) {
                 look();
             }
         }
@@ -212,7 +217,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
                 active = true;
                 gate.get().onWaitingForReplicas(questions::waiting);
             }
-            excluding = exclusion.value() && now.ok() && !condition.loading();
+            excluding = now.ok() && !condition.loading();
             if (!excluding) {
                 silence.forget();
             }
@@ -220,7 +225,7 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
             counted = quorum.counted();
             silentEpoch = quorum.silentEpoch();
             silence.takeUncounted(quorum::counts).forEach(replica -> log.warning(
-                    "Going on without the silent replica " + replica + " until it is in sync again (cluster-replica-exclusion)"));
+                    "Going on without the silent replica " + replica + " until it is in sync again"));
             questions.waiting();
             complain();
             shortfall = shortfall(now);
@@ -301,7 +306,6 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         for (ReplicaLink each : replicas.get()) {
             WriteQuorum.Follower identity = each.identity();
             if (identity != null && each.isOnline()) {
-                ended.connected(identity.node());
                 followers.add(identity);
             }
         }
@@ -338,17 +342,12 @@ public final class WriteQuorumGate implements WriteQuorum.Surroundings {
         ReplicaLink link = link(replica);
         long offset = acknowledged(replica);
         boolean idle = link != null && offset >= stream.offset() && link.lagSeconds() < SILENT_SECONDS;
-        return silence.isSilent(replica, offset, idle);
+        return silence.isSilent(replica, link != null, offset, idle);
     }
 
     @Override
     public long fewestCounted() {
         return good.wanted();
-    }
-
-    @Override
-    public boolean hasEnded(NodeView node) {
-        return ended.hasEnded(node);
     }
 
     @Override

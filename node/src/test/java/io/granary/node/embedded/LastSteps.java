@@ -1,0 +1,13 @@
+package io.granary.node.embedded;
+
+/** Lets tests of other packages end an embedded node as SIGTERM ends a process. */
+public final class LastSteps {
+    private LastSteps() {}
+
+    /** The node completes its files. The caller stops it afterwards. */
+    public static void take(EmbeddedNode node) {
+        if (!node.concludes("default")) {
+            throw new IllegalStateException(node + " refuses to shut down");
+        }
+    }
+}

@@ -1,0 +1,195 @@
+package io.granary.node.endurance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import io.granary.node.trial.FolderCopy;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+
+/** No node gives up a later history for an earlier one without an operator. P1 has the slot of the tag {b}. */
+@Tag("system")
+class OlderFolderTest {
+    private static final int NODE_TIMEOUT_MS = 3000;
+    /** Longer than any wait of a cluster without a write quorum. */
+    private static final int LONG_MS = 70_000;
+
+    private DurableCluster cluster;
+    private DurableNode p1;
+
+    private void start(String... directives) {
+        cluster = new DurableCluster(NODE_TIMEOUT_MS, directives);
+        p1 = cluster.p1;
+    }
+
+    /** Returns the replica of P1. */
+    private DurableNode startWithReplica() {
+        start("--cluster-replica-exclusion", "yes");
+        DurableNode replica = cluster.newReplica("R1", p1);
+        write("old");
+        return replica;
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+        DurableCluster.requireNoLoggedFault();
+    }
+
+    @Simulated
+    void aPrimaryWithoutDataWaitsForAMachineThatBoots() {
+        DurableNode r1 = startWithReplica();
+        r1.kill(true);
+        p1.loseData();
+        p1.start();
+        r1.host().boot();
+
+        requireNoService(LONG_MS);
+
+        r1.start();
+        requireValue("old");
+    }
+
+    @Simulated
+    void aPrimaryFromASnapshotFollowsItsRunningReplica() {
+        FolderCopy snapshot = coldSnapshot(startWithReplica());
+        write("new");
+
+        setBack(snapshot);
+
+        requireValue("new");
+    }
+
+    @Simulated
+    void aPrimaryFromASnapshotWaitsForItsAbsentReplica() {
+        DurableNode r1 = startWithReplica();
+        FolderCopy snapshot = coldSnapshot(r1);
+        write("new");
+        r1.terminate();
+
+        setBack(snapshot);
+        requireNoService(3 * NODE_TIMEOUT_MS);
+        // files that it saves meanwhile are no later ones
+        p1.terminate();
+        p1.start();
+
+        r1.start();
+        requireValue("new");
+    }
+
+    @Simulated
+    void anOperatorGivesUpTheAbsentReplica() {
+        DurableNode r1 = startWithReplica();
+        FolderCopy snapshot = coldSnapshot(r1);
+        write("new");
+        r1.kill(true);
+        setBack(snapshot);
+        requireNoService(NODE_TIMEOUT_MS);
+
+        cluster.await("R1 is forgotten", () -> cluster.forgets(r1));
+
+        requireValue("old");
+    }
+
+    @Simulated
+    void aPrimaryWaitsForAReplicaThatItsSnapshotDoesNotKnow() {
+        start("--cluster-replica-exclusion", "yes");
+        write("old");
+        FolderCopy snapshot = coldSnapshot();
+        DurableNode r1 = cluster.newReplica("R1", p1);
+        write("new");
+        r1.kill(true);
+
+        setBack(snapshot);
+        requireNoService(3 * NODE_TIMEOUT_MS);
+
+        r1.start();
+        requireValue("new");
+    }
+
+    @Simulated
+    void aSnapshotFromBeforeThePromiseReplacesNothing() {
+        start("--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");
+        DurableNode r1 = cluster.newReplica("R1", p1);
+        cluster.await("P1 takes a write", () -> cluster.isWhole() && p1.accepts("SET", "{b}", "old"));
+        FolderCopy snapshot = coldSnapshot(r1);
+        cluster.nodes().forEach(node -> assertThat(node.accepts("CLUSTER", "PROMISE", "ON")).isTrue());
+        write("new");
+        p1.kill(true);
+        r1.terminate();
+        r1.start();
+
+        setBack(snapshot);
+
+        requireValue("new");
+    }
+
+    /** The shard has lost all data since the snapshot, so its later history is the shorter one. */
+    @Simulated
+    void aLongerHistoryOfAnEarlierEpochDoesNotCountAsMore() {
+        DurableNode r1 = startWithReplica();
+        write("old".repeat(10_000));
+        FolderCopy snapshot = coldSnapshot(r1);
+        r1.loseData();
+        assertThat(p1.accepts("SET", "{b}", "alone")).isTrue();
+        p1.loseData();
+        cluster.startAllBut(List.of());
+        write("new");
+
+        setBack(snapshot);
+
+        requireValue("new");
+    }
+
+    @Simulated
+    void aRestartedReplicaWaitsForASiblingThatMayHaveMore() {
+        DurableNode r1 = startWithReplica();
+        DurableNode sibling = cluster.newReplica("R1b", p1);
+        cluster.awaitCountedReplicas();
+        r1.kill(true);
+        assertThat(p1.accepts("SET", "{b}", "new")).isTrue();
+        sibling.kill();
+        p1.loseData();
+
+        cluster.startAllBut(List.of(sibling));
+        requireNoService(LONG_MS / 2);
+
+        sibling.start();
+        requireValue("new");
+    }
+
+    /** Shuts the shard down, copies the folder of P1, and starts the shard again. */
+    private FolderCopy coldSnapshot(DurableNode... replicas) {
+        List.of(replicas).forEach(DurableNode::terminate);
+        p1.terminate();
+        FolderCopy snapshot = p1.copyFolder();
+        cluster.startAllBut(List.of());
+        cluster.await("the cluster is whole", cluster::isWhole);
+        return snapshot;
+    }
+
+    private void setBack(FolderCopy snapshot) {
+        p1.kill(true);
+        snapshot.restore();
+        p1.start();
+    }
+
+    private void write(String value) {
+        cluster.awaitCountedReplicas();
+        assertThat(p1.ask("SET", "{b}", value)).isEqualTo("OK");
+    }
+
+    private void requireNoService(int afterMs) {
+        Pause.ms(afterMs);
+        cluster.running().forEach(node -> assertThat(node.ask("GET", "{b}")).as("%s", node).matches("(CLUSTERDOWN|MOVED) .*"));
+    }
+
+    private void requireValue(String value) {
+        cluster.awaitCountedReplicas();
+        assertThat(cluster.running()).filteredOn(node -> node.view().isMine(DurableCluster.SLOT))
+                .extracting(node -> node.ask("GET", "{b}")).containsExactly(value);
+        cluster.awaitEqualReplicas();
+    }
+}
