@@ -263,7 +263,7 @@ final class RealPeersTest {
                 }
                 case Output.ResumeWrites _ -> paused = false;
                 case Output.Follow _, Output.AwaitOffset _, Output.Lease _, Output.ServeBehind _, Output.DropKeys _, Output.Reelected _,
-                        Output.EpochConfirmed _, Output.Restarted _, Output.Answer _, Output.Log _ -> {}
+                        Output.EpochConfirmed _, Output.Restarted _, Output.Refuses _, Output.Answer _, Output.Log _ -> {}
             }
         }
 
