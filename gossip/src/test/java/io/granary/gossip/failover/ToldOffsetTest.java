@@ -1,6 +1,7 @@
 package io.granary.gossip.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.BusMessage;
@@ -9,6 +10,8 @@ import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.ReplicationStatus;
+import io.granary.gossip.machine.Neighbourhood;
+import io.granary.gossip.machine.Neighbourhood.Machine;
 import io.granary.gossip.machine.Peer;
 import io.granary.gossip.machine.Peer.Subject;
 import io.granary.gossip.nodesfile.NodesFile;
@@ -112,6 +115,28 @@ final class ToldOffsetTest {
             assertEquals(epoch > HISTORY_EPOCH ? 149 : 200, told(replica, primary, 200, false));
         }
         assertEquals(200, told(replica, primary, 200, true), "a replica that is in step has the history of its primary");
+    }
+
+    /** The header has no room for the epoch of the primary's history. */
+    @Test
+    void aHistoryOfAnyAgeIsCompared() {
+        Neighbourhood hood = new Neighbourhood();
+        Machine primary = hood.machine();
+        assertEquals("OK", primary.ask(new OperatorRequest.SetConfigEpoch(10_000)));
+        assertEquals("OK", primary.ask(new OperatorRequest.AddSlots(SlotSet.ALL.toArray())));
+        Machine replica = hood.machine();
+        hood.meet(replica, primary);
+        hood.pass(2000);
+        assertEquals("OK", replica.ask(new OperatorRequest.Replicate(primary.id().hex(), false)));
+        replica.give(new Input.Replicated(new ReplicationStatus(200, HISTORY_EPOCH, 0, true, true, null)));
+        replica.give(new Input.Replicated(new ReplicationStatus(200, HISTORY_EPOCH, Long.MAX_VALUE, true, false, null)));
+        primary.give(new Input.Replicated(new ReplicationStatus(100, HISTORY_EPOCH + 1, 0, true, true, null)));
+        hood.pass(2000);
+
+        primary.give(new Input.StartedBehind());
+        hood.pass(5000);
+
+        assertTrue(primary.view.myself().isPrimary() && primary.view.ok(), primary.log::toString);
     }
 
     private static NodesFile.Entry entry(NodeId id, NodeId primary, SlotSet slots, NodeFlag... flags) {

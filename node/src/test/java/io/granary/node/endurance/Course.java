@@ -17,7 +17,9 @@ import static io.granary.node.endurance.Step.Kind.LOST_MACHINE;
 import static io.granary.node.endurance.Step.Kind.MOVE_SLOTS;
 import static io.granary.node.endurance.Step.Kind.MOVE_SLOTS_THERE_AND_BACK;
 import static io.granary.node.endurance.Step.Kind.NO_NEW_CONNECTIONS;
+import static io.granary.node.endurance.Step.Kind.OLDER_FOLDER;
 import static io.granary.node.endurance.Step.Kind.POWER_LOSS;
+import static io.granary.node.endurance.Step.Kind.REJECTION;
 import static io.granary.node.endurance.Step.Kind.RESET;
 import static io.granary.node.endurance.Step.Kind.REWRITE;
 import static io.granary.node.endurance.Step.Kind.SHORT_SILENCE;
@@ -43,8 +45,8 @@ public enum Course {
     /** The same, and one replica runs the last release. */
     WITH_LAST_RELEASE(WITH_FILES),
 
-    /** As {@link #WITH_FILES}, and nodes join, leave and lose their disks. */
-    WITH_CHANGING_NODES(WITH_FILES, JOIN, LEAVE, LOST_DATA, LOST_DISK),
+    /** As {@link #WITH_FILES}, and nodes join, leave, return to older folders and lose their disks. */
+    WITH_CHANGING_NODES(WITH_FILES, JOIN, LEAVE, LOST_DATA, OLDER_FOLDER, LOST_DISK),
 
     /**
      * The nodes may turn their append-only files off. Then only their memory has all writes, and no node is killed before the cluster is
@@ -85,7 +87,8 @@ public enum Course {
     Set<Step.Kind> simulatedSteps() {
         Set<Step.Kind> all = steps();
         if (!isPlanned()) {
-            all.addAll(EnumSet.of(RESET, SLOW_LINK, LOSSY_LINK, SLOW_THREADS, NO_NEW_CONNECTIONS, SPLIT, LOST_MACHINE, LAG, FORCED_FAILOVER));
+            all.addAll(EnumSet.of(RESET, SLOW_LINK, LOSSY_LINK, SLOW_THREADS, NO_NEW_CONNECTIONS, REJECTION, SPLIT, LOST_MACHINE, LAG,
+                    FORCED_FAILOVER));
         }
         if (steps.contains(POWER_LOSS) && !hasDefaults()) {
             all.add(BLACKOUT);

@@ -54,6 +54,7 @@ final class Director {
         int port = Simulation.isRunning() ? aim(step) : ports.get(step.node() % ports.size());
         switch (step.kind()) {
             case JOIN, LEAVE, LOST_DATA, LOST_DISK -> membership.change(step, port);
+            case OLDER_FOLDER -> membership.setBack(port);
             default -> {
                 if (isAlone(step.kind())) {
                     turns.alone(() -> {
@@ -109,6 +110,7 @@ final class Director {
             case LOSSY_LINK -> cluster.machines().losePacketsFor(port, random(2 * nodeTimeoutMs), LOST_SHARE);
             case SLOW_THREADS -> cluster.machines().slowThreadsFor(port, random(nodeTimeoutMs));
             case NO_NEW_CONNECTIONS -> cluster.machines().dropHandshakesFor(port, random(2 * nodeTimeoutMs));
+            case REJECTION -> cluster.machines().rejectFor(port, random(2 * nodeTimeoutMs));
             case TURN_OFF -> ask(port, "CONFIG", "SET", "appendonly", "no");
             case TURN_ON -> ask(port, "CONFIG", "SET", "appendonly", "yes");
             case SHORT_SILENCE -> silences.during(port, step.silence(), () -> Pause.ms(random(nodeTimeoutMs / 2)));
@@ -190,7 +192,13 @@ final class Director {
     }
 
     private void restart(int port, boolean withoutPower) {
-        cluster.restart(port, withoutPower, () -> Pause.ms(faultMs(random(DOWN_MS_MAX))));
+        cluster.restart(port, withoutPower, () -> {
+            Pause.ms(faultMs(random(DOWN_MS_MAX)));
+            if (withoutPower && Simulation.isRunning()) {
+                cluster.machines().of(cluster.node(port)).host().boot();
+                Pause.ms(faultMs(random(DOWN_MS_MAX)));
+            }
+        });
     }
 
     /** Kills the node as soon as each write is also on another one. Does nothing if that takes too long. */

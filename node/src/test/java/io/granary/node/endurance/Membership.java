@@ -2,15 +2,20 @@ package io.granary.node.endurance;
 
 import static io.granary.node.endurance.PlayCluster.ask;
 
+import io.granary.gossip.NodeId;
+import io.granary.gossip.NodeView;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.FolderCopy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 /**
  * An operator who adds and removes nodes of a simulated cluster, and replaces lost disks: docs/operating/troubleshooting.md. {@code CLUSTER
@@ -20,6 +25,7 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
 
     private static final String LOG = "log";
     private static final int DOWN_MS_MAX = 2000;
+    private static final int COPY_AGE_MS_MAX = 4000;
     private static final int EMPLOY_SECONDS_MAX = 2;
 
     void change(Step step, int port) {
@@ -97,6 +103,30 @@ record Membership(PlayCluster cluster, Turns turns, SlotMoves moves) {
                 Pause.ms(ThreadLocalRandom.current().nextInt(DOWN_MS_MAX));
             });
         }
+    }
+
+    /** The folder stays as it is if it has the only copy of a shard, or knows a node that an operator would have to remove again. */
+    void setBack(int port) {
+        Set<NodeId> known = new HashSet<>();
+        List<FolderCopy> copies = new ArrayList<>();
+        turns.together(() -> {
+            known.addAll(knownNodes());
+            cluster.restart(port, false, () -> copies.add(FolderCopy.of(folder(port), cluster.disk(port))));
+        });
+        Pause.ms(ThreadLocalRandom.current().nextInt(COPY_AGE_MS_MAX));
+        turns.alone(() -> {
+            if (!copies.isEmpty() && !known.isEmpty() && knownNodes().containsAll(known) && cluster.shards().ofNode(port).size() > 1) {
+                cluster.restart(port, ThreadLocalRandom.current().nextBoolean(), () -> {
+                    Simulation.note("the folder of " + port + " is set back");
+                    copies.getFirst().restore();
+                    Pause.ms(ThreadLocalRandom.current().nextInt(DOWN_MS_MAX));
+                });
+            }
+        });
+    }
+
+    private Set<NodeId> knownNodes() {
+        return cluster.runningViews().flatMap(view -> view.nodes().stream()).map(NodeView::id).collect(Collectors.toSet());
     }
 
     /** Lets all members forget a node that has ended. */

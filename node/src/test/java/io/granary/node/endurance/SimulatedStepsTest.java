@@ -30,6 +30,12 @@ class SimulatedStepsTest {
         Situations.countOfProduction();
     }
 
+    @Simulated
+    @Tag("soak")
+    void aClusterKeepsItsWritesWhileNodesChange(@TempDir Path folder) throws IOException {
+        Plays.simulateCluster(folder, Course.WITH_CHANGING_NODES, _ -> Features.histories(true));
+    }
+
     /** The mix for long runs. It gives most of the time to the plays that find most. */
     @Simulated
     @Tag("soak")

@@ -50,6 +50,7 @@ final class Situations {
         Simulation.count("writes to all shards without a machine", log.inOrder("Going on without the silent", "all shards have gone on"));
         Simulation.count("a history that has diverged", log.inOrder("Requested offset for second ID"));
         Simulation.count("a primary that has lost its data", log.inOrder("the data files of", "started without all of its data"));
+        Simulation.count("a folder that is set back", log.inOrder("is set back"));
         Simulation.count("a lost disk that is replaced", log.inOrder("the disk of", "has joined as a replica"));
         Simulation.count("a node that leaves", log.inOrder("step LEAVE", "has left the cluster"));
         Simulation.count("a new primary that gets slots", log.inOrder("has joined as a primary", "Claiming slots"));

@@ -45,6 +45,8 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
         RESET(2), SLOW_LINK(2), SLOW_THREADS(2), NO_NEW_CONNECTIONS(2),
         /** A node loses packets, so that its connections overtake each other. */
         LOSSY_LINK(3),
+        /** A firewall rejects the connections between a running node and some others, or all. */
+        REJECTION(3),
         /** All nodes lose their power at once. */
         BLACKOUT(1),
         /** The network divides the nodes into two groups. */
@@ -58,6 +60,8 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
         JOIN(2), LEAVE(1),
         /** A node loses all files but nodes.conf. */
         LOST_DATA(2),
+        /** The folder of a node is copied, and set back to the copy after some other steps. */
+        OLDER_FOLDER(3),
         /** A node loses all files, and an operator adds it as a new node. */
         LOST_DISK(1);
 

@@ -193,8 +193,13 @@ public final class Host {
         return rejected.contains(other);
     }
 
-    public void healTowards(Host other) {
+    public void admitTowards(Host other) {
         rejected.removeIf(each -> each == other);
+    }
+
+    /** Ends cuts and rejections. */
+    public void healTowards(Host other) {
+        admitTowards(other);
         cutOff.removeIf(each -> each == other);
     }
 

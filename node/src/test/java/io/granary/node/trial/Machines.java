@@ -11,6 +11,7 @@ import io.granary.node.simulation.Host;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.system.Clock;
 import io.granary.persistence.disk.Disk;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -96,6 +97,23 @@ public final class Machines {
     /** Resets the connections of a simulated node with the other nodes. */
     public void reset(int port) {
         hosts.values().forEach(hosts.get(port)::resetConnectionsWith);
+    }
+
+    /** Lets a firewall reject the connections between a simulated node and all others, or about half of them, for a while. */
+    public void rejectFor(int port, int ms) {
+        Host host = hosts.get(port);
+        boolean all = ThreadLocalRandom.current().nextBoolean();
+        List<Host> others = hosts.values().stream()
+                .filter(other -> other != host && (all || ThreadLocalRandom.current().nextBoolean())).toList();
+        others.forEach(other -> {
+            host.rejectTowards(other);
+            other.rejectTowards(host);
+        });
+        Pause.ms(ms);
+        others.forEach(other -> {
+            host.admitTowards(other);
+            other.admitTowards(host);
+        });
     }
 
     /** Delays each packet from or to a simulated node, for a while. */
