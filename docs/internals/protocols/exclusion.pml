@@ -6,14 +6,14 @@
  * vote in each election of V2.
  *
  * Each step is atomic, and may be left out or repeated. So any message may be lost, and a node that is down is one that takes no steps. The
- * model has no clock: R may seem silent and P may seem failed at any moment.
+ * model has no clock: R may seem silent and P may seem failed at any moment. This includes a running node whose host refuses connections.
  *
  * The model takes for granted that R has each write that P acknowledges while R counts. P needs no lease here, and a voter learns the epoch
  * of P only where the protocol relies on that. The model leaves out further replicas, orders of an operator, a primary that loses its data,
  * and slot moves. When R counts again, the state is as at the beginning, so one exclusion is enough.
  *
  * Each of these macros drops a rule, and the checker must then find a loss:
- *   PRIMARY_DECIDES     P goes on alone after a timeout
+ *   PRIMARY_DECIDES     P goes on alone after a timeout, or after a refused connection as in release 0.3
  *   EPOCH_IS_ENOUGH     P goes on alone as soon as it has its new epoch
  *   ANY_NEW_EPOCH       P goes on alone although it has named R in its new epoch
  *   ANSWER_BEFORE_SAVE  W confirms what it has not stored yet, as Redis would
