@@ -141,6 +141,9 @@ final class Operators {
     }
 
     private Outcome addSlots(int[] slots) {
+        if (state.myself.isReplica()) {
+            return error("Please use ADDSLOTS only with masters.");
+        }
         BitSet seen = new BitSet(Slot.COUNT);
         for (int slot : slots) {
             if (state.owner(slot) != null) {

@@ -42,6 +42,15 @@ final class OperatorsTest {
     }
 
     @Test
+    void aReplicaAddsNoSlots() {
+        Peer primary = new Peer(subject, 'a');
+        primary.ping();
+        assertEquals("OK", subject.ask(new OperatorRequest.Replicate(primary.id.hex(), false)));
+        assertEquals("ERR Please use ADDSLOTS only with masters.", add(3));
+        assertNull(subject.view.owner(3));
+    }
+
+    @Test
     void slotsAreDeletedAllOrNone() {
         add(3, 4);
         assertEquals("ERR Slot 5 is already unassigned", del(3, 5));
