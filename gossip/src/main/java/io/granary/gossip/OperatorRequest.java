@@ -82,7 +82,10 @@ public sealed interface OperatorRequest {
     /** {@code keysLeft}: whether this node still holds keys of the slot. */
     record SetSlotNode(int slot, String owner, boolean keysLeft) implements SetSlot {}
 
-    /** Asks whether a request would be refused, and changes nothing. */
+    /** From the node itself: a move key by key has left keys of these slots here, although they are closed and belong to other shards. */
+    record StrayKeys(SlotSet slots) implements OperatorRequest {}
+
+    /** Asks whether a request would be refused, and changes no slot. It waits for the config epoch that the request needs. */
     record Rehearse(SetSlot request) implements OperatorRequest {}
 
     /** Sent to a replica: its primary is about to execute this request. The replica never refuses it. */

@@ -18,7 +18,8 @@ record Moves(Transfers transfers, SlotMigrations migrations) {
         Transfers transfers = new Transfers(new TransferServices(
                 storage.keyspace(), base.condition(), storage.pauseBarrier(), storage.propagation(),
                 new ImplicitDeletes(storage.propagation(), configuration.flag("lazyfree-lazy-server-del")), copies.replicas(),
-                peers::view, configuration.flag("rdbcompression"), peers.source(), base.tls(), base.clock(), base.faults()));
+                peers::view, configuration.flag("rdbcompression"), peers.source(), base.tls(), base.clock(), base.faults(),
+                () -> node.services().reads()));
         SlotMigrations migrations = new SlotMigrations(new MigrationServices(
                 peers.cluster(), storage.keyspace(), storage.propagation(), copies.persistence().snapshots(),
                 copies.replicas(), node::gate, copies.appendOnlyFile()::makeDurable,
@@ -26,6 +27,7 @@ record Moves(Transfers transfers, SlotMigrations migrations) {
                 peers.changes(), storage.memoryGuard(), peers.nodes(), peers.connector(), node::allocator, base.names(), base.faults(),
                 base.clock(), base.log(), configuration), copies::saveArrivedSlots);
         peers.cluster().onItsWay(migrations::moves);
+        copies.replicas().onSync(peers.cluster()::replicaSyncs);
         copies.replication().dataset().onReplacing(peers.cluster()::replacingData);
         copies.replication().dataset().onSwap(peers.cluster()::replacedData);
         if (base.clustered()) {

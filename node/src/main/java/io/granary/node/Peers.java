@@ -46,7 +46,8 @@ final class Peers {
                 surroundings.isPublic(), this::view, this::isSeed);
         changes = new OwnChanges(base.condition());
         cluster = new Cluster(
-                configuration, keyspace, storage.propagation(), changes, durable, files, surroundings.disk(), base.random().split(), clock,
+                configuration, keyspace, base.condition(), storage.propagation(), changes, durable, files, surroundings.disk(),
+                base.random().split(), clock,
                 fault -> base.faults().fatal("the cluster's state machine", fault), base.shutdown()::isRequested,
                 clients.channels().own(), base.tls(), protection, surroundings.network(), log, base.threads());
         source = new SourceAddress(configuration);

@@ -176,7 +176,8 @@ public final class Election {
     }
 
     private boolean isWanted(Node primary) {
-        if (primary.slotCount() == 0) {
+        // A primary without slots needs no lease, so it is replaced only while it says that it serves no client.
+        if (primary.slotCount() == 0 && !primary.behind) {
             return false;
         }
         return isOrdered()

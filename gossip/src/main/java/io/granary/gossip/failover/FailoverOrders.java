@@ -90,11 +90,6 @@ public final class FailoverOrders {
         }
     }
 
-    /** The last slot of this primary was given to another one. */
-    public void lastSlotWent(Node newOwner) {
-        role.followSuccessor(newOwner);
-    }
-
     /**
      * CLUSTER RESET and CLUSTER REPLICATE NO ONE turn a replica into a primary in a new shard of its own. Returns true if this node
      * was a replica: then the caller deletes its data.

@@ -60,8 +60,11 @@ public final class OwnRole {
         if (primary == me || me.isVoter()) {
             throw new IllegalStateException(me + " with " + me.slotCount() + " slots can't follow " + primary);
         }
-        // An operator may have added slots to a replica; no node acts on them.
-        state.release(me.slots());
+        // The new primary tells its open slots after the sync. Until then, this node must not forget that keys have left its shard.
+        state.open.importing.clear();
+        if (!me.shard().equals(primary.shard())) {
+            state.open.migrating.clear();
+        }
         state.data.newcomer |= !me.shard().equals(primary.shard());
         storedFrom = state.data.newcomer ? state.out.nextGeneration() : storedFrom;
         if (me.primary != primary) {
@@ -77,7 +80,6 @@ public final class OwnRole {
         if (state.data.newcomer) {
             replicated(ReplicationStatus.UNLINKED);
         }
-        state.open.clear();
         state.failover.succeeded = null;
         state.keepLostKeys();
         manual.reset();
@@ -166,7 +168,6 @@ public final class OwnRole {
         state.failover.elected = true;
         // The old primary may have died before it could tell that these moves are over.
         state.open.importing.keySet().removeIf(slot -> state.owner(slot) == me);
-        state.open.migrating.keySet().removeIf(slot -> state.owner(slot) != me);
         manual.reset();
         if (me.configEpoch == state.storedConfigEpoch) {
             messages.broadcastPong();
@@ -227,6 +228,11 @@ public final class OwnRole {
     /** The node that seems to have replaced a primary of this shard which has only slots of open hand-overs left; otherwise null. */
     @Nullable Node successorBesideHandOvers(Node former) {
         boolean keepsNoOthers = former.isPrimary() && state.handOver.claimed.plus(state.handOver.kept).containsAll(former.slots());
+        if (keepsNoOthers && !former.isVoter() && state.open.mayHaveKeys()) {
+            // the shard has only keys of slots that move key by key, so the successor has no slots either
+            return state.nodes().stream().filter(node -> node != former && node.isPrimary() && node.configEpoch > former.configEpoch
+                    && node.shard().equals(former.shard())).findFirst().orElse(null);
+        }
         return keepsNoOthers ? state.successorOf(former, former.configEpoch + 1) : null;
     }
 

@@ -94,7 +94,7 @@ public final class StepDown {
 
     /** This node may lack writes that it has acknowledged. */
     public void begin() {
-        if (!state.myself.isVoter()) {
+        if (!leadsData()) {
             return;
         }
         state.data.behind = true;
@@ -173,11 +173,16 @@ public final class StepDown {
             state.myself.historyEpoch = ReplicationStatus.NO_EPOCH;
         } else if (state.data.behind && state.myself.isReplica()) {
             end();
-        } else if (state.data.behind && !state.myself.isVoter()) {
+        } else if (state.data.behind && !leadsData()) {
             serve();
         } else if (state.data.behind && heard.stream().anyMatch(this::canReplace)) {
             messages.admitFailure();
         }
+    }
+
+    /** A primary without slots has acknowledged writes, too, if a slot moves key by key. */
+    private boolean leadsData() {
+        return state.myself.isVoter() || state.myself.isPrimary() && state.settings.replicas().writeQuorum() && state.open.mayHaveKeys();
     }
 
     private boolean canReplace(Node replica) {

@@ -256,10 +256,11 @@ public final class HandOver {
     }
 
     /**
-     * A primary that has given its last slot away remains a primary until the hand-over is over. Then it follows the new owner.
+     * A primary that has given its last slot away remains a primary until its moves are over. Then it follows the new owner.
      */
     private void followSuccessor() {
-        Node successor = !state.handOver.kept.isEmpty() || imports.expectsSlots() ? null : state.handOver.emptiedBy;
+        boolean needed = !state.handOver.kept.isEmpty() || imports.expectsSlots() || state.open.mayHaveKeys();
+        Node successor = needed ? null : state.handOver.emptiedBy;
         if (successor != null) {
             state.handOver.emptiedBy = null;
             if (state.myself.slotCount() == 0 && successor.isPrimary() && state.node(successor.id) == successor) {

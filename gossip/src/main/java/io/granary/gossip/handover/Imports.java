@@ -109,8 +109,11 @@ final class Imports {
                 || !known.slots.equals(step.slots()))) {
             return "another import has this name";
         }
-        SlotSet importing = SlotSet.of(state.open.importing.keySet().stream().mapToInt(Integer::intValue));
-        SlotSet others = step.slots().minus(source.slots()).plus(step.slots().and(importing));
+        SlotSet stray = step.slots().and(state.open.stray);
+        if (!stray.isEmpty()) {
+            return "an interrupted move has left keys of slot " + stray.next(0) + " at the target; run granary fix";
+        }
+        SlotSet others = step.slots().minus(source.slots()).plus(step.slots().filter(state.open::contains));
         if (!others.isEmpty()) {
             return "slot " + others.next(0) + " is not " + source + "'s to give";
         }

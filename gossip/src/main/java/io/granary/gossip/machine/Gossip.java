@@ -31,6 +31,7 @@ import io.granary.gossip.members.RollCall;
 import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.gossip.ownership.IgnoredClaims;
 import io.granary.gossip.ownership.SlotClaims;
+import io.granary.gossip.ownership.SlotMoves;
 import io.granary.gossip.ownership.UnconfirmedClaims;
 import io.granary.gossip.state.Blacklist;
 import io.granary.gossip.state.ClusterState;
@@ -119,7 +120,7 @@ public final class Gossip {
         this.safety = new FailoverSafety(state, messages, known, higher);
         this.election = new Election(state, messages, manual, role, safety.unresolved());
         this.migration = new ReplicaMigration(state, role);
-        this.unconfirmed = new UnconfirmedClaims(state, messages);
+        this.unconfirmed = new UnconfirmedClaims(state, messages, safety.unresolved());
         IgnoredClaims ignoredClaims = new IgnoredClaims(state);
         SlotClaims claims = new SlotClaims(state, messages, role, ignoredClaims, unconfirmed, known);
         this.health = new ClusterHealth(state);
@@ -136,7 +137,8 @@ public final class Gossip {
                 safety, handOver, blacklist, known);
         this.operators = new Operators(
                 state, links, messages, membership, failures, epochs,
-                new FailoverOrders(state, role, manual, epochs), blacklist, ignoredClaims, unconfirmed);
+                new FailoverOrders(state, role, manual, epochs), blacklist, ignoredClaims,
+                new SlotMoves(state, messages, epochs, higher, unconfirmed));
         this.views = new Views(state, messages, handOver);
         this.stored = new StoredState(state, handOver, known, unconfirmed);
     }
@@ -246,6 +248,7 @@ public final class Gossip {
         election.step();
         handOver.step();
         unconfirmed.step();
+        operators.step();
         failures.step();
         return outputs();
     }

@@ -10,14 +10,15 @@ import io.granary.gossip.members.Links;
 import io.granary.gossip.members.Membership;
 import io.granary.gossip.ownership.IgnoredClaims;
 import io.granary.gossip.ownership.SlotMoves;
-import io.granary.gossip.ownership.UnconfirmedClaims;
 import io.granary.gossip.state.Blacklist;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.slots.Slot;
 import io.granary.slots.SlotSet;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Answers what operators ask of the cluster with CLUSTER commands, with Redis's words. */
@@ -31,6 +32,10 @@ final class Operators {
         }
     }
 
+    /** SETSLOT NODE, or its rehearsal, while it waits for the voters. */
+    private record Claim(long number, OperatorRequest request, OperatorRequest.SetSlot set, long untilMs) {}
+
+    private static final long MAJORITY_MS = 5000;
     private static final String CHANGING_HANDS = "Slots of this node are changing hands, please try again";
     private static final Outcome OK = new Outcome("OK", null);
     private static final Outcome KNOWN = new Outcome("OK", null, false);
@@ -45,6 +50,7 @@ final class Operators {
     private final Blacklist blacklist;
     private final IgnoredClaims ignoredClaims;
     private final SlotMoves moves;
+    private final List<Claim> claims = new ArrayList<>();
 
     Operators(
             ClusterState state,
@@ -56,7 +62,7 @@ final class Operators {
             FailoverOrders failovers,
             Blacklist blacklist,
             IgnoredClaims ignoredClaims,
-            UnconfirmedClaims unconfirmed) {
+            SlotMoves moves) {
         this.state = state;
         this.links = links;
         this.messages = messages;
@@ -66,22 +72,59 @@ final class Operators {
         this.failovers = failovers;
         this.blacklist = blacklist;
         this.ignoredClaims = ignoredClaims;
-        moves = new SlotMoves(state, messages, epochs, failovers, unconfirmed);
+        this.moves = moves;
     }
 
-    /** A change is answered when it is on disk, and refused from the start while nothing can be stored. */
     void asked(long number, OperatorRequest request) {
-        boolean change = !(request instanceof OperatorRequest.CountFailureReports
-                || request instanceof OperatorRequest.Rehearse);
-        if (change && state.out.failure() != null) {
-            state.out.add(new Output.Answer(number, null, state.out.saveError()));
-            return;
+        OperatorRequest meant = request instanceof OperatorRequest.Rehearse rehearsal ? rehearsal.request() : request;
+        if (meant instanceof OperatorRequest.SetSlot set && moves.needsMajority(set)) {
+            claims.add(new Claim(number, request, set, state.nowMs + MAJORITY_MS));
+        } else {
+            answer(number, request, attempt(request));
         }
-        Outcome outcome = state.handOver.epochBound && changesOwnSlots(request)
-                ? error(CHANGING_HANDS)
-                : outcome(request);
+    }
+
+    /** To be called after every input. */
+    void step() {
+        moves.step();
+        claims.removeIf(claim -> {
+            Outcome outcome = state.nowMs > claim.untilMs ? error("No majority of masters has answered, please try again") : proceed(claim);
+            if (outcome != null) {
+                answer(claim.number, claim.request, outcome);
+            }
+            return outcome != null;
+        });
+    }
+
+    /** Returns null while the claim waits. If the source's shard wins the slot back meanwhile, this node claims it again. */
+    private @Nullable Outcome proceed(Claim claim) {
+        if (moves.needsMajority(claim.set) && moves.awaitEpoch(claim.set.slot())) {
+            return null;
+        }
+        Outcome outcome = attempt(claim.request);
+        if (outcome.error != null || claim.request instanceof OperatorRequest.Rehearse) {
+            return outcome;
+        }
+        return moves.awaitMajority(claim.set.slot()) ? null : OK;
+    }
+
+    /** An operator's change is refused from the start while nothing can be stored. */
+    private Outcome attempt(OperatorRequest request) {
+        if (isStored(request) && state.out.failure() != null && !(request instanceof OperatorRequest.FromPrimary)) {
+            return new Outcome(null, state.out.saveError());
+        }
+        return state.handOver.epochBound && changesOwnSlots(request) ? error(CHANGING_HANDS) : outcome(request);
+    }
+
+    private static boolean isStored(OperatorRequest request) {
+        return !(request instanceof OperatorRequest.CountFailureReports || request instanceof OperatorRequest.Rehearse
+                || request instanceof OperatorRequest.StrayKeys);
+    }
+
+    /** A change is answered when it is on disk. */
+    private void answer(long number, OperatorRequest request, Outcome outcome) {
         Output.Answer answer = new Output.Answer(number, outcome.text, outcome.error);
-        if (change && outcome.waits) {
+        if (isStored(request) && outcome.waits) {
             state.out.afterSave(answer);
         } else {
             state.out.add(answer);
@@ -115,8 +158,12 @@ final class Operators {
             case OperatorRequest.ReplicateNoOne _ -> replicateNoOne();
             case OperatorRequest.Failover order -> done(failovers.failover(order.kind()));
             case OperatorRequest.SetSlot set -> setSlot(set);
-            case OperatorRequest.Rehearse(OperatorRequest.SetSlot rehearsed) -> done(moves.refusal(rehearsed, false));
+            case OperatorRequest.Rehearse(OperatorRequest.SetSlot rehearsed) -> done(moves.refusal(rehearsed));
             case OperatorRequest.FromPrimary(OperatorRequest.SetSlot told) -> fromPrimary(told);
+            case OperatorRequest.StrayKeys(SlotSet slots) -> {
+                state.open.stray = slots;
+                yield OK;
+            }
             case OperatorRequest.HandOverStep step -> throw new IllegalArgumentException(step + " takes time");
         };
     }
@@ -272,7 +319,7 @@ final class Operators {
     }
 
     private Outcome setSlot(OperatorRequest.SetSlot request) {
-        String refusal = moves.refusal(request, false);
+        String refusal = moves.refusal(request);
         if (refusal != null) {
             return error(refusal);
         }
@@ -284,13 +331,9 @@ final class Operators {
         return OK;
     }
 
-    /**
-     * A replica is told what its primary is about to do. It ignores a request that it would refuse. The primary may know more,
-     * and its next messages will show the result.
-     */
     private Outcome fromPrimary(OperatorRequest.SetSlot request) {
-        if (state.myself.isReplica() && moves.refusal(request, true) == null && !moves.isKnown(request)) {
-            moves.apply(request);
+        if (state.myself.isReplica()) {
+            moves.fromPrimary(request);
         }
         return OK;
     }

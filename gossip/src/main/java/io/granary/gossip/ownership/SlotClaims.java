@@ -13,7 +13,6 @@ import io.granary.gossip.state.Node;
 import io.granary.gossip.state.RemoteGrants;
 import io.granary.slots.SlotSet;
 import java.util.LinkedHashSet;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +43,8 @@ import org.jspecify.annotations.Nullable;
  * they follow only when their primary does, or would do if it had not failed ({@link OwnRole#followLeaderOfShard}).
  *
  * <p>WHEN A SLOT IS LOST, its keys are deleted here: the new owner has its own copy, or an operator has forced the change.
- * If the keys were kept, deleted data would reappear when the slot returns.
+ * If the keys were kept, deleted data would reappear when the slot returns. Only the keys of a slot that is MIGRATING stay, because
+ * they have not moved yet.
  */
 public final class SlotClaims {
 
@@ -174,23 +174,14 @@ public final class SlotClaims {
         SlotSet reopened = unconfirmed.reopen(slots, claimer);
         reopened.forEach(slot -> state.notice(
                 "Slot " + slot + " is " + claimer + "'s again, where its move here was not known: its keys stay"));
-        SlotSet gone = slots.minus(reopened);
         if (owner == state.myself) {
-            close(state.open.migrating, gone);
-            state.dropKeysFor(claimer, gone);
-        } else if (owner != null && owner == state.myself.primary && !owner.shard().equals(claimer.shard())) {
-            close(state.open.migrating, gone);
+            state.dropKeysFor(claimer, slots.filter(slot -> !state.open.contains(slot)));
         }
-        if (claimer == state.myself.primary) {
-            close(state.open.importing, slots);
+        if (claimer == state.myself.primary && !state.open.importing.isEmpty()) {
+            slots.forEach(unconfirmed::arrived);
         }
         state.assign(slots, claimer);
         return !reopened.isEmpty();
-    }
-
-    /** Forgets that these slots are being migrated or imported. */
-    private static void close(Map<Integer, Node> moves, SlotSet slots) {
-        moves.keySet().removeIf(slots::contains);
     }
 
     private void store(Gain gain) {
@@ -211,10 +202,10 @@ public final class SlotClaims {
             return;
         }
         boolean sameShard = claimer.shard().equals(mine.shard());
-        if (sameShard || state.handOver.kept.isEmpty()) {
+        if (sameShard || state.handOver.kept.isEmpty() && !state.open.mayHaveKeys()) {
             role.followSuccessor(claimer);
         } else if (mine == state.myself) {
-            // The slots may still come back. The replicas wait, too, and then go where this node goes.
+            // The slots may still come back, or keys are left. The replicas wait, too, and then go where this node goes.
             state.handOver.emptiedBy = claimer;
         }
     }

@@ -2,12 +2,14 @@ package io.granary.gossip.ownership;
 
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.failover.Epochs;
-import io.granary.gossip.failover.FailoverOrders;
+import io.granary.gossip.failover.HigherEpoch;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.slots.SlotSet;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,31 +20,76 @@ import org.jspecify.annotations.Nullable;
  * replica that is elected continues with them. When the slot gets its new owner, the replicas of the new owner are told first.
  * Otherwise the new owner could die after only some nodes have heard its claim, and no other node could claim the slot. The
  * other shards believe only the claim of the primary itself, in a greater epoch.
+ *
+ * <p>With a write quorum, a majority has to permit that epoch. Otherwise a primary that has been replaced could win all its slots back.
  */
 public final class SlotMoves {
 
     private final ClusterState state;
     private final Messages messages;
     private final Epochs epochs;
-    private final FailoverOrders failovers;
+    private final HigherEpoch higher;
     private final UnconfirmedClaims unconfirmed;
+    /** The targets of slots that the primary of this replica migrates, until this node has heard of these nodes. */
+    private final Map<Integer, String> unknownTargets = new TreeMap<>();
 
-    public SlotMoves(ClusterState state, Messages messages, Epochs epochs, FailoverOrders failovers, UnconfirmedClaims unconfirmed) {
+    public SlotMoves(ClusterState state, Messages messages, Epochs epochs, HigherEpoch higher, UnconfirmedClaims unconfirmed) {
         this.state = state;
         this.messages = messages;
         this.epochs = epochs;
-        this.failovers = failovers;
+        this.higher = higher;
         this.unconfirmed = unconfirmed;
     }
 
+    /** Returns the reason why this node refuses the request of an operator, or null. */
+    public @Nullable String refusal(OperatorRequest.SetSlot request) {
+        return state.myself.isReplica() ? "Please use SETSLOT only with masters." : refusalOfPrimary(request);
+    }
+
     /**
-     * Returns the reason why this primary refuses the request, or null. With {@code forPrimary}, a replica answers for its
-     * primary.
+     * A replica is told what its primary is about to do. It ignores a request that it would refuse: the primary may know more, and its next
+     * messages will show the result. But no message shows that keys leave the shard, so MIGRATING always counts.
      */
-    public @Nullable String refusal(OperatorRequest.SetSlot request, boolean forPrimary) {
-        if (state.myself.isReplica() && !forPrimary) {
-            return "Please use SETSLOT only with masters.";
+    public void fromPrimary(OperatorRequest.SetSlot request) {
+        unknownTargets.remove(request.slot());
+        if (request instanceof OperatorRequest.SetSlotMigrating(int slot, String target) && state.node(target) == null) {
+            unknownTargets.put(slot, target);
+        } else if ((request instanceof OperatorRequest.SetSlotMigrating || refusalOfPrimary(request) == null) && !isKnown(request)) {
+            apply(request);
         }
+    }
+
+    /** To be called after every input. */
+    public void step() {
+        if (!unknownTargets.isEmpty()) {
+            new TreeMap<>(unknownTargets).forEach((slot, target) -> fromPrimary(new OperatorRequest.SetSlotMigrating(slot, target)));
+        }
+    }
+
+    /** Whether the request gives a slot to this primary, and needs a majority for that. */
+    public boolean needsMajority(OperatorRequest.SetSlot request) {
+        return state.settings.replicas().writeQuorum() && state.myself.isPrimary()
+                && request instanceof OperatorRequest.SetSlotNode set && state.node(set.owner()) == state.myself;
+    }
+
+    /** Whether this primary cannot beat the owner of a slot that it imports yet. If so, it asks the voters for a greater epoch. */
+    public boolean awaitEpoch(int slot) {
+        Node owner = state.owner(slot);
+        if (owner == null || owner == state.myself || !state.open.importing.containsKey(slot)) {
+            return false;
+        }
+        if (state.myself.configEpoch <= owner.configEpoch) {
+            higher.want();
+        }
+        return state.storedConfigEpoch <= owner.configEpoch;
+    }
+
+    /** See {@link UnconfirmedClaims#awaitMajority}. */
+    public boolean awaitMajority(int slot) {
+        return unconfirmed.awaitMajority(slot);
+    }
+
+    private @Nullable String refusalOfPrimary(OperatorRequest.SetSlot request) {
         return switch (request) {
             case OperatorRequest.SetSlotMigrating(int slot, String target) -> state.owner(slot) != primary()
                     ? "I'm not the owner of hash slot " + slot
@@ -51,11 +98,11 @@ public final class SlotMoves {
                     ? "I'm already the owner of hash slot " + slot
                     : noPrimary(source, "I don't know about node " + source);
             case OperatorRequest.SetSlotStable _ -> null;
-            case OperatorRequest.SetSlotNode set -> refusal(set);
+            case OperatorRequest.SetSlotNode set -> refusalToAssign(set);
         };
     }
 
-    private @Nullable String refusal(OperatorRequest.SetSlotNode set) {
+    private @Nullable String refusalToAssign(OperatorRequest.SetSlotNode set) {
         String reason = noPrimary(set.owner(), "Unknown node " + set.owner());
         if (reason == null && state.owner(set.slot()) == state.myself && state.node(set.owner()) != state.myself
                 && set.keysLeft()) {
@@ -99,18 +146,22 @@ public final class SlotMoves {
      *
      * <p>Only IMPORTING and NODE at the target wait for the disk. After a power cut, no other node would tell the target that it has the
      * slot, so the target would delete the keys. The other three requests do not wait, because a tool moves thousands of slots.
+     * With a write quorum, each node of both shards syncs the opening of a slot.
      */
     public void apply(OperatorRequest.SetSlot request) {
         switch (request) {
             case OperatorRequest.SetSlotMigrating(int slot, String target) ->
                 state.open.migrating.put(slot, named(target));
-            case OperatorRequest.SetSlotImporting(int slot, String source) ->
+            case OperatorRequest.SetSlotImporting(int slot, String source) -> {
+                state.open.migrating.remove(slot);
                 state.open.importing.put(slot, named(source));
+            }
             case OperatorRequest.SetSlotStable(int slot) -> state.open.close(slot);
             case OperatorRequest.SetSlotNode set -> setOwner(set);
         }
         boolean gained = request instanceof OperatorRequest.SetSlotNode set && named(set.owner()) == state.myself;
-        if (state.myself.isPrimary() && (gained || request instanceof OperatorRequest.SetSlotImporting)) {
+        if (state.myself.isPrimary() && (gained || request instanceof OperatorRequest.SetSlotImporting)
+                || state.settings.replicas().writeQuorum() && state.open.contains(request.slot())) {
             state.changedDurably();
         } else {
             state.changedForTheProcess();
@@ -126,22 +177,18 @@ public final class SlotMoves {
     private void setOwner(OperatorRequest.SetSlotNode set) {
         int slot = set.slot();
         Node node = named(set.owner());
-        if (!set.keysLeft() || node != primary()) {
+        if (!set.keysLeft()) {
             state.open.migrating.remove(slot);
         }
         boolean wasMine = state.owner(slot) == state.myself;
         state.assign(SlotSet.of(slot), node);
         if (wasMine && state.myself.slotCount() == 0 && state.settings.replicas().allowMigration()) {
-            failovers.lastSlotWent(node);
+            state.handOver.emptiedBy = node;
         }
-        Node source = node == primary() ? state.open.importing.remove(slot) : null;
-        if (source != null) {
-            unconfirmed.arrived(slot, source);
-        }
-        if (source != null && node == state.myself) {
+        if (node == primary() && unconfirmed.arrived(slot) && node == state.myself) {
             // The old owner claims the slot until it hears of this. Only a greater epoch makes all nodes accept the new
             // owner. They hear of it as soon as it is on disk.
-            if (epochs.bump()) {
+            if (!needsMajority(set) && epochs.bump()) {
                 state.notice("configEpoch updated after importing slot " + slot);
             } else {
                 messages.broadcastPong();

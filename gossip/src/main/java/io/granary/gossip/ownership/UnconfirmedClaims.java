@@ -3,6 +3,7 @@ package io.granary.gossip.ownership;
 import io.granary.gossip.BusHeader;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.failover.QuorumConfirmation;
+import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
@@ -28,31 +29,36 @@ import org.jspecify.annotations.Nullable;
  * before: the source is marked as the node from which it is imported. So clients are still sent to the keys, and the move
  * can be finished again. Once a majority knows, the source's shard can get the slot back only by a move.
  *
+ * <p>WITH A WRITE QUORUM, the operator's OK waits for the majority, because the source then forgets the move. And a node of the source's
+ * shard may have won an epoch just before. So the rule holds until that shard has been heard again, and hides no winner.
+ *
  * <p>These slots are stored with the claim, since this process may end before a majority knows, and start again.
  *
  * <p>WHAT IT COSTS. While slots arrive, this node asks the voters one question per second, no matter how many slots there are.
- * Each voter that answers has to sync its nodes file.
+ * With a write quorum, it asks at once. Each voter that answers has to sync its nodes file.
  */
 public final class UnconfirmedClaims {
 
     private static final long ASK_MS = 1000;
 
-    private record Arrival(Node source, long atMs) {}
+    private record Arrival(Node source, long atMs, boolean confirmed) {}
 
     private final ClusterState state;
     private final Messages messages;
+    private final UnresolvedElections elections;
     private final TreeMap<Integer, Arrival> unconfirmed = new TreeMap<>();
 
     /** The question that the voters are being asked; null if there is none. {@code asked} contains its slots. */
     private @Nullable QuorumConfirmation confirmation;
 
-    private Set<Integer> asked = Set.of();
+    private final Set<Integer> asked = new TreeSet<>();
 
     private long askedMs;
 
-    public UnconfirmedClaims(ClusterState state, Messages messages) {
+    public UnconfirmedClaims(ClusterState state, Messages messages, UnresolvedElections elections) {
         this.state = state;
         this.messages = messages;
+        this.elections = elections;
     }
 
     /**
@@ -63,14 +69,14 @@ public final class UnconfirmedClaims {
         stored.forEach((source, slots) -> {
             Node node = state.node(source);
             if (node != null) {
-                slots.forEach(slot -> unconfirmed.put(slot, new Arrival(node, state.nowMs)));
+                slots.forEach(slot -> unconfirmed.put(slot, new Arrival(node, state.nowMs, false)));
             }
         });
     }
 
     /** The node has started: the age of the restored claims counts from now on. */
     public void started() {
-        unconfirmed.replaceAll((_, each) -> new Arrival(each.source, state.nowMs));
+        unconfirmed.replaceAll((_, each) -> new Arrival(each.source, state.nowMs, false));
     }
 
     /** The slots to store, by the node from which they came. */
@@ -82,8 +88,24 @@ public final class UnconfirmedClaims {
         return stored;
     }
 
-    void arrived(int slot, Node source) {
-        unconfirmed.put(slot, new Arrival(source, state.nowMs));
+    /** This shard owns a slot now. Ends its import, and returns whether there was one. */
+    boolean arrived(int slot) {
+        Node source = state.open.importing.remove(slot);
+        if (source != null) {
+            unconfirmed.put(slot, new Arrival(source, state.nowMs, false));
+            asked.remove(slot);
+        }
+        return source != null;
+    }
+
+    /** Whether a majority has yet to confirm this primary's claim of a slot. If so, the voters are asked without delay. */
+    boolean awaitMajority(int slot) {
+        Arrival arrival = unconfirmed.get(slot);
+        boolean waits = arrival != null && !arrival.confirmed;
+        if (waits && confirmation == null) {
+            ask();
+        }
+        return waits;
     }
 
     /** Returns the slots that this shard gives back because their source, or its successor, claims them in this epoch. */
@@ -112,7 +134,9 @@ public final class UnconfirmedClaims {
     private boolean isFrom(int slot, Node claimer) {
         Arrival arrival = unconfirmed.get(slot);
         boolean movedOn = state.open.migrating.containsKey(slot) || state.handOver.kept.contains(slot);
-        return arrival != null && !movedOn && arrival.source.shard().equals(claimer.shard());
+        // a source that has given away its last slot joins this shard
+        return arrival != null && !movedOn && arrival.source.shard().equals(claimer.shard())
+                && !claimer.shard().equals(state.myself.shard());
     }
 
     void answered(Node node, BusHeader pong) {
@@ -128,25 +152,49 @@ public final class UnconfirmedClaims {
         }
         Node primary = state.myself.isPrimary() ? state.myself : state.myself.primary;
         unconfirmed.keySet().removeIf(slot -> state.owner(slot) != primary);
-        if (state.myself.isReplica()) {
-            // The primary of this replica asks the voters, and does not tell the replica the result.
-            unconfirmed.values().removeIf(each -> state.nowMs - each.atMs > 2 * state.settings.nodeTimeoutMs());
-        } else if (confirmation == null && state.storedConfigEpoch == state.myself.configEpoch
-                && state.nowMs - askedMs >= ASK_MS) {
+        // The primary of a replica asks the voters, and does not tell the replica the result.
+        unconfirmed.values().removeIf(each -> (each.confirmed || state.myself.isReplica()) && isSettled(each));
+        if (confirmation != null) {
+            confirmation.ask();
+        } else if (state.myself.isPrimary() && state.nowMs - askedMs >= ASK_MS) {
+            ask();
+        }
+    }
+
+    private boolean isSettled(Arrival arrival) {
+        long endMs = arrival.atMs + 2 * state.settings.nodeTimeoutMs();
+        if (state.nowMs <= endMs || !state.settings.replicas().writeQuorum()) {
+            return state.nowMs > endMs;
+        }
+        return !elections.mayHideWinner(arrival.source, state.myConfigEpoch()) && state.nodes().stream()
+                .filter(node -> node == state.myself.primary || node.isVoter() && node.shard().equals(arrival.source.shard()))
+                .allMatch(node -> node == state.myself || node.dataReceivedMs > endMs);
+    }
+
+    private void ask() {
+        asked.clear();
+        unconfirmed.forEach((slot, arrival) -> {
+            if (!arrival.confirmed) {
+                asked.add(slot);
+            }
+        });
+        if (!asked.isEmpty() && state.storedConfigEpoch == state.myself.configEpoch) {
             askedMs = state.nowMs;
             confirmation = new QuorumConfirmation(state, messages, 0);
-            asked = new TreeSet<>(unconfirmed.keySet());
-        }
-        if (confirmation != null) {
             confirmation.ask();
         }
     }
 
-    /** To be called after every input. Removes the claims that a majority has confirmed. */
+    /** To be called after every input. Notes the claims that a majority has confirmed. */
     public void step() {
-        if (confirmation != null && confirmation.step()) {
+        if (confirmation == null || !confirmation.step()) {
+            return;
+        }
+        confirmation = null;
+        if (state.settings.replicas().writeQuorum()) {
+            asked.forEach(slot -> unconfirmed.computeIfPresent(slot, (_, each) -> new Arrival(each.source, state.nowMs, true)));
+        } else {
             unconfirmed.keySet().removeAll(asked);
-            confirmation = null;
         }
     }
 }

@@ -1,15 +1,24 @@
 package io.granary.gossip.state;
 
+import io.granary.slots.SlotSet;
 import java.util.TreeMap;
 
 /** The slots of this node's shard that an operator moves key by key, as CLUSTER SETSLOT has said. */
 public final class OpenSlots {
 
-    /** Slots of this shard on their way to another node. */
+    /** Slots on their way from this shard to another node. A new owner does not close them, because keys may be left here. */
     public final TreeMap<Integer, Node> migrating = new TreeMap<>();
 
     /** Slots of other shards on their way here. */
     public final TreeMap<Integer, Node> importing = new TreeMap<>();
+
+    /** Closed slots of other shards of which a move has left keys here. */
+    public SlotSet stray = SlotSet.EMPTY;
+
+    /** Whether this node may have the only copy of keys, even if its shard has no slots. */
+    public boolean mayHaveKeys() {
+        return !migrating.isEmpty() || !importing.isEmpty() || !stray.isEmpty();
+    }
 
     public boolean contains(int slot) {
         return migrating.containsKey(slot) || importing.containsKey(slot);

@@ -136,7 +136,7 @@ final class UnconfirmedClaimsTest {
     }
 
     @Test
-    void aSlotThatIsMovedBackAtOnceTakesItsKeysAlong() {
+    void aSlotThatIsMovedBackAtOnceIsNotImportedAgain() {
         close(target);
         close(source);
         target.ask(new OperatorRequest.SetSlotMigrating(SLOT, source.id().hex()));
@@ -145,7 +145,7 @@ final class UnconfirmedClaimsTest {
         hood.pass(1000);
         assertEquals(source, ownerSeenBy(target));
         assertNull(target.view.importingFrom(SLOT));
-        assertEquals(List.of(SLOT), target.dropped);
+        assertEquals(List.of(), target.dropped, "the keys of a migrating slot leave only by MIGRATE");
     }
 
     /** The source has not received the target's claim, and takes a new epoch meanwhile. */

@@ -6,6 +6,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.changes.UnitLog;
+import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.OwnChanges;
 import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.Configuration;
@@ -80,6 +81,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     public Cluster(
             Configuration configuration,
             Keyspace keyspace,
+            NodeCondition condition,
             UnitLog units,
             OwnChanges changes,
             LongPredicate durable,
@@ -99,7 +101,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         this.ending = ending;
         settings = new ClusterSettings(configuration);
         endpoints = new Endpoints(configuration);
-        setSlot = new SetSlotCommand(this, log, threads);
+        setSlot = new SetSlotCommand(this, keyspace, condition, log, threads);
         scan = new ClusterScanCommand(this, random);
         sendLimit = configuration.number("cluster-link-sendbuf-limit");
         guard = new BusGuard(configuration, this::view, clock, log);
@@ -254,7 +256,28 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     public void replacedData(SlotSet ofPrimary) {
         if (unfinished != null) {
             unfinished.synced(ofPrimary);
+            // this replica has missed the end of these moves, unless the stream repeats them
+            ClusterView view = view();
+            view.migrating().keySet().stream().filter(slot -> ofPrimary.contains(slot) || !view.isOfMyShard(slot))
+                    .map(slot -> new OperatorRequest.FromPrimary(new OperatorRequest.SetSlotStable(slot))).forEach(this::order);
         }
+    }
+
+    /** A replica begins to read the replication stream. Does no I/O. */
+    public void replicaSyncs() {
+        if (viewIfPresent() != null) {
+            setSlot.repeatOpenSlots();
+        }
+    }
+
+    /** See {@link StraySlots}. */
+    SlotSet straySlots() {
+        return setSlot.straySlots();
+    }
+
+    /** The slots with keys that must not change, because their move was interrupted. */
+    SlotSet interruptedSlots() {
+        return setSlot.interruptedSlots();
     }
 
     /** The slots that this node owns and does not move key by key. */
@@ -267,6 +290,9 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     public void tick() {
         if (lostSlots != null) {
             lostSlots.tick();
+        }
+        if (viewIfPresent() != null) {
+            setSlot.tick();
         }
     }
 

@@ -68,8 +68,9 @@ public final class ClusterProblems implements ProblemSource {
         }
         cluster.guard().report(report);
         handOvers(report, view);
-        openSlots(report, view.migrating(), "migrates", "to");
-        openSlots(report, view.importing(), "imports", "from");
+        if (view.myself().isPrimary()) {
+            movesKeyByKey(report, view);
+        }
     }
 
     /** The first reason for which this node doubts that its slots are still its own. */
@@ -149,6 +150,21 @@ public final class ClusterProblems implements ProblemSource {
                                 "has granted " + counted(claimed) + " to another node, and keeps the keys until the move is decided")
                         .in(claimed).with(addresses(known(view, Stream.of(grant.target())))));
             }
+        }
+    }
+
+    private void movesKeyByKey(ProblemReport report, ClusterView view) {
+        openSlots(report, view.migrating(), "migrates", "to");
+        openSlots(report, view.importing(), "imports", "from");
+        SlotSet interrupted = cluster.interruptedSlots();
+        if (!interrupted.isEmpty()) {
+            report.add(Problem.of(ProblemCode.MOVE_INTERRUPTED, Effect.NO_WRITES,
+                    "refuses writes to its keys of " + counted(interrupted) + ", because their move was interrupted").in(interrupted));
+        }
+        SlotSet stray = cluster.straySlots();
+        if (!stray.isEmpty()) {
+            report.add(Problem.of(ProblemCode.STRAY_KEYS, Effect.AT_RISK,
+                    "has keys of " + counted(stray) + " that are not its own, so no client finds them").in(stray));
         }
     }
 

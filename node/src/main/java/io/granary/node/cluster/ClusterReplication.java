@@ -121,8 +121,8 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     }
 
     @Override
-    public boolean tell(byte[] request) {
-        return replicas.tell(request);
+    public boolean tell(byte[] request, int slot) {
+        return replicas.tellAbout(slot, request);
     }
 
     @Override

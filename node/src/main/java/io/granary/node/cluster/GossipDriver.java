@@ -133,7 +133,7 @@ public final class GossipDriver {
         this.links = new LinkEvents(this, pubsub, clock, complaints, log);
         this.bus = new ClusterBus(links, source, network, tls, protection, guard, complaints, log, threads);
         // a source that restarts with its grant may take the slots back, so it keeps their keys until the end of the grant is on disk
-        this.shown = new PublishedView(slots -> store.afterSaves(() -> dropKeys.accept(slots)), this::later, clock);
+        this.shown = new PublishedView(slots -> store.afterSaves(() -> dropKeys.accept(slots)), this::tell, clock);
         pubsub.relay(new BusMessages(bus, complaints, () -> machine, this::view));
     }
 
@@ -352,14 +352,6 @@ public final class GossipDriver {
         }
     }
 
-    private void later(Runnable task, long delayMs) {
-        if (delayMs == 0) {
-            tell(task);
-        } else {
-            bus.thread().schedule(() -> guarded(task), delayMs, TimeUnit.MILLISECONDS);
-        }
-    }
-
     /** Runs a task that uses the machine. If the machine contradicts itself, the node stops. */
     void guarded(Runnable task) {
         try {
@@ -456,13 +448,11 @@ public final class GossipDriver {
         }
     }
 
-    /** Leaves out slots that were migrating key by key: their keys may be the only copy, and stay for a while. */
     private void noteLostSlots(Output output) {
         if (output instanceof Output.Publish(ClusterView next)) {
             unfinished.published(next);
         } else if (output instanceof Output.DropKeys(int[] slots)) {
-            ClusterView before = view();
-            unfinished.expect(SlotSet.of(slots).filter(slot -> before == null || !before.migrating().containsKey(slot)));
+            unfinished.expect(SlotSet.of(slots));
         }
     }
 

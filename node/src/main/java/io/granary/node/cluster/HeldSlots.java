@@ -22,10 +22,11 @@ final class HeldSlots {
     /** Claims from before this offset of the primary may be older than keys that have come back. */
     private long claimsFrom;
 
-    /** Whether another shard owns the slot, and this shard does not import it key by key. */
+    /** Whether another shard owns the slot, and this shard does not move it key by key. */
     static boolean isElsewhere(ClusterView view, int slot) {
         NodeView owner = view.owner(slot);
-        return owner != null && !owner.shard().equals(view.myself().shard()) && view.importingFrom(slot) == null;
+        return owner != null && !owner.shard().equals(view.myself().shard())
+                && view.importingFrom(slot) == null && view.migratingTo(slot) == null;
     }
 
     /** This node is a replica after its start, or has just become one. It has the keys that it had in this view. */

@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 
 /**
  * Deletes the keys of slots that another node has won. Commands run meanwhile, so each slot is checked again under its lock. The
- * keys stay if this node owns the slot again or is importing it. While writes are paused, the deletion waits.
+ * keys stay if this node owns the slot again or moves it key by key. While writes are paused, the deletion waits.
  */
 public final class LostSlots implements AutoCloseable {
 
@@ -200,7 +200,7 @@ public final class LostSlots implements AutoCloseable {
 
     private boolean isWanted(int slot) {
         ClusterView now = view.get();
-        return now.isMine(slot) || now.importingFrom(slot) != null;
+        return now.isMine(slot) || now.importingFrom(slot) != null || now.migratingTo(slot) != null;
     }
 
     /**

@@ -4,9 +4,8 @@ import io.granary.gossip.ClusterView;
 import io.granary.node.system.Clock;
 import io.granary.slots.SlotSet;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -18,16 +17,8 @@ import java.util.function.Predicate;
  */
 final class PublishedView {
 
-    /** After another node has claimed a slot that was migrating from here, its keys are kept for so long, in milliseconds. */
-    private static final long OPEN_KEPT_MS = 10_000;
-
-    /** Runs a task on the bus thread after a delay. */
-    interface Scheduler {
-        void run(Runnable task, long delayMs);
-    }
-
     private final Consumer<int[]> dropKeys;
-    private final Scheduler later;
+    private final Executor busThread;
     private final Clock clock;
     private int promotions;
     /** Slots whose keys are to be deleted once this node has become a primary and may change data. */
@@ -35,8 +26,6 @@ final class PublishedView {
     /** Null before the first view, as {@link #view}. */
     @SuppressWarnings("NullAway.Init")
     private ClusterView latest;
-    /** Slots that were migrating from this node in the view before the latest. */
-    private Set<Integer> wereMigrating = Set.of();
     private SlotSet frozen = SlotSet.EMPTY;
     @SuppressWarnings("NullAway.Init")
     private volatile ClusterView view;
@@ -46,9 +35,9 @@ final class PublishedView {
     private final Object published = new Object();
 
     /** @param dropKeys gets the slots whose keys are to be deleted; must return quickly */
-    PublishedView(Consumer<int[]> dropKeys, Scheduler later, Clock clock) {
+    PublishedView(Consumer<int[]> dropKeys, Executor busThread, Clock clock) {
         this.dropKeys = dropKeys;
-        this.later = later;
+        this.busThread = busThread;
         this.clock = clock;
     }
 
@@ -92,7 +81,6 @@ final class PublishedView {
     }
 
     void publish(ClusterView next, ReplicationOrders replication) {
-        wereMigrating = latest == null ? Set.of() : latest.migrating().keySet();
         latest = next;
         if (promotions == 0) {
             show(replication);
@@ -131,7 +119,7 @@ final class PublishedView {
     /** Promotes this node. Views that are published meanwhile are shown when the promotion is complete. */
     void promote(long epoch, ReplicationOrders replication) {
         promotions++;
-        replication.promote(epoch, () -> later.run(() -> {
+        replication.promote(epoch, () -> busThread.execute(() -> {
             promotions--;
             publish(latest, replication);
             if (promotions == 0) {
@@ -139,24 +127,15 @@ final class PublishedView {
             }
             droppedWhenPromoted.forEach(dropKeys);
             droppedWhenPromoted.clear();
-        }, 0));
+        }));
     }
 
-    /**
-     * Deletes the keys of slots that another node owns. If a slot was migrating from here, the deletion is delayed, because the
-     * remaining keys may be the only copy. Example: redis-cli repairs an interrupted migration. It lets the other node claim the
-     * slot, marks the slot here, and then moves the keys. The delay gives redis-cli the time to set that mark.
-     */
+    /** Deletes the keys of slots that another node owns. */
     void drop(int[] slots) {
-        int[] closed = Arrays.stream(slots).filter(slot -> !wereMigrating.contains(slot)).toArray();
         if (promotions == 0) {
-            dropKeys.accept(closed);
+            dropKeys.accept(slots);
         } else {
-            droppedWhenPromoted.add(closed);
-        }
-        int[] open = Arrays.stream(slots).filter(wereMigrating::contains).toArray();
-        if (open.length > 0) {
-            later.run(() -> dropKeys.accept(open), OPEN_KEPT_MS);
+            droppedWhenPromoted.add(slots);
         }
     }
 }

@@ -6,16 +6,18 @@ import static io.granary.slots.command.CommandFlag.STALE;
 import static io.granary.slots.command.CommandFlag.WHOLE_KEYSPACE;
 
 import io.granary.gossip.ClusterView;
+import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.node.client.BlockedClient;
 import io.granary.node.client.BlockedCommand;
+import io.granary.node.condition.NodeCondition;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Uncaught;
 import io.granary.resp.Request;
-import io.granary.resp.RequestEncoder;
+import io.granary.slots.SlotSet;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
@@ -27,12 +29,14 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.StandaloneDatabases;
 import io.granary.slots.keyspace.StripeLock;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -42,10 +46,8 @@ import org.jspecify.annotations.Nullable;
  * TIMEOUT, as tools of Valkey send it, the request is refused if the replicas have not confirmed it in time. Without a TIMEOUT the
  * change is made in any case, because tools of Redis do not know such an error.
  *
- * <p>The replication stream carries the request to the replicas in the same form as in Valkey since 8. Only replicas of Granary and
- * Valkey understand it. A replica of Redis answers the stream with an error. It counts this as a serious fault, and may be
- * configured to stop because of it. So if there is a replica of Redis, no replica is told. Then a failover forgets the migrating
- * and importing slots of the shard, as in Redis.
+ * <p>With a write quorum, no client is redirected to the target before each node that may lead this shard has the open slot on its disk.
+ * The primary holds the slot until it has stored the change. A replica acknowledges the request ({@link SlotNews}) when it has done so.
  */
 final class SetSlotCommand implements AutoCloseable {
 
@@ -53,23 +55,33 @@ final class SetSlotCommand implements AutoCloseable {
     private static final long REPLICAS_MS = 2000;
     private static final long REPLICAS_MS_MAX = 60_000;
     private static final long UNTIMED = -1;
-    private static final String TAKING_OVER = "A replica takes over from this node, please try again";
+    private static final Output.Answer TAKING_OVER =
+            new Output.Answer(0, null, "ERR A replica takes over from this node, please try again");
     private static final CommandException PAIRED =
             Errors.err("The slots of a site of a pair do not move key by key. Use 'granary reshard' or CLUSTER MIGRATESLOTS");
     private static final int WAITING_MAX = 1024;
     private static final long VIEW_MS_MAX = 1000;
 
     private final ClusterServices services;
-    private final OperatorReplies replies;
+    private final Keyspace keyspace;
+    private final NodeCondition condition;
+    private final StraySlots strays;
+    private final SlotNews news;
+    private final AtomicLong holds = new AtomicLong();
     private final NodeLog log;
     private final ThreadPoolExecutor worker;
 
     private volatile IntPredicate onItsWay = _ -> false;
+    /** The slots whose move was complete at the last tick. */
+    private SlotSet wereComplete = SlotSet.EMPTY;
 
-    SetSlotCommand(ClusterServices services, NodeLog log, NodeThreads threads) {
+    SetSlotCommand(ClusterServices services, Keyspace keyspace, NodeCondition condition, NodeLog log, NodeThreads threads) {
         this.services = services;
         worker = threads.vital().pool("setslot", 1, new ArrayBlockingQueue<>(WAITING_MAX));
-        this.replies = new OperatorReplies(services);
+        this.keyspace = keyspace;
+        this.condition = condition;
+        strays = new StraySlots(services, keyspace);
+        news = new SlotNews(services, strays);
         this.log = log;
     }
 
@@ -79,6 +91,51 @@ final class SetSlotCommand implements AutoCloseable {
      */
     void onItsWay(IntPredicate slot) {
         onItsWay = slot;
+    }
+
+    SlotSet straySlots() {
+        return strays.current();
+    }
+
+    SlotSet interruptedSlots() {
+        return migrating().filter(slot -> services.view().isMine(slot) && condition.freezesKeys(slot) && keyspace.sizeOfSlot(slot) > 0);
+    }
+
+    private SlotSet migrating() {
+        return SlotSet.of(services.view().migrating().keySet().stream().mapToInt(slot -> slot));
+    }
+
+    /** See {@link SlotNews#repeat}. */
+    void repeatOpenSlots() {
+        news.repeat();
+    }
+
+    /**
+     * Called once a second. Closes the slots that have left with all their keys, if the operator has not. The second tick does so, because
+     * the other nodes have to hear of the new owner first.
+     */
+    void tick() {
+        strays.tick();
+        news.tick();
+        SlotSet complete = migrating().filter(slot -> endOfMove(slot) != null);
+        int[] due = complete.and(wereComplete).toArray();
+        wereComplete = complete;
+        if (due.length > 0 && worker.getQueue().isEmpty()) {
+            try {
+                worker.execute(() -> Arrays.stream(due).mapToObj(this::endOfMove).filter(Objects::nonNull).forEach(this::carryOut));
+            } catch (RejectedExecutionException _) {
+                // the node stops
+            }
+        }
+    }
+
+    /** The request that closes a migrating slot of this primary; null unless another node has the slot and all its keys. */
+    private @Nullable Wish endOfMove(int slot) {
+        ClusterView view = services.view();
+        NodeView owner = view.owner(slot);
+        boolean left = view.ok() && view.myself().isPrimary() && view.migratingTo(slot) != null && !view.isMine(slot);
+        return left && owner != null && !condition.loading() && keyspace.sizeOfSlot(slot) == 0
+                ? new Wish(slot, "NODE", owner.id().hex(), UNTIMED) : null;
     }
 
     Command<SlotCall> row() {
@@ -102,10 +159,12 @@ final class SetSlotCommand implements AutoCloseable {
             };
         }
 
-        byte[] forReplicas() {
-            return verb.equals("STABLE")
-                    ? RequestEncoder.encode("CLUSTER", "SETSLOT", Integer.toString(slot), verb)
-                    : RequestEncoder.encode("CLUSTER", "SETSLOT", Integer.toString(slot), verb, node);
+        boolean opens() {
+            return verb.equals("MIGRATING") || verb.equals("IMPORTING");
+        }
+
+        SlotNews.Change change() {
+            return new SlotNews.Change(slot, verb, node);
         }
     }
 
@@ -123,14 +182,22 @@ final class SetSlotCommand implements AutoCloseable {
         if (!fromPrimary) {
             requireMovable(call.keyspace(), wish, client != null && client.isPaired());
         }
+        if (wish.verb().equals("STABLE")) {
+            strays.closing(wish.slot());
+        }
         if (fromPrimary) {
-            services.order(new OperatorRequest.FromPrimary(wish.request(keysLeft(call.keyspace(), wish))));
+            CompletableFuture<Output.Answer> stored = services.order(new OperatorRequest.FromPrimary(request(wish)));
+            if (wish.opens() && condition.writeQuorum()) {
+                stored.join();
+            }
             call.reply().ok();
         } else if (client == null || client.inTransaction()) {
-            if (tellsReplicas() && !services.replicas().tell(wish.forReplicas())) {
-                throw Errors.err(TAKING_OVER);
+            String refusal = news.hasReaders() ? rehearse(wish).error() : null;
+            String error = refusal != null ? refusal : tellAndMake(wish).join().error();
+            if (error != null) {
+                throw new CommandException(error);
             }
-            replies.ok(call, wish.request(keysLeft(call.keyspace(), wish)));
+            call.reply().ok();
         } else {
             begin(client, wish);
         }
@@ -141,7 +208,7 @@ final class SetSlotCommand implements AutoCloseable {
      * slot. A site of a pair refuses each such move: its log shows deletions, and the standby has the keys again only after the end.
      */
     private static void requireMovable(Keyspace keyspace, Wish wish, boolean paired) {
-        if (paired && (wish.verb().equals("MIGRATING") || wish.verb().equals("IMPORTING"))) {
+        if (paired && wish.opens()) {
             throw PAIRED;
         }
         CommandException refusal = wish.verb().equals("MIGRATING") ? unseenKeys(keyspace, wish) : null;
@@ -186,8 +253,8 @@ final class SetSlotCommand implements AutoCloseable {
         return Errors.err("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
     }
 
-    private static boolean keysLeft(Keyspace keyspace, Wish wish) {
-        return wish.verb().equals("NODE") && keysIn(keyspace, wish.slot()) > 0;
+    private OperatorRequest.SetSlot request(Wish wish) {
+        return wish.request(wish.verb().equals("NODE") && keysIn(keyspace, wish.slot()) > 0);
     }
 
     /** How many keys of a slot are here, in all databases. */
@@ -201,26 +268,19 @@ final class SetSlotCommand implements AutoCloseable {
         }
     }
 
-    /** A replica that is not connected finds the request in the backlog, before the keys of the slot. */
-    private boolean tellsReplicas() {
-        ClusterView view = services.view();
-        return services.replicas().understandSlots() || services.replicas().areAbsent() && !view.replicasOf(view.myself().id()).isEmpty();
-    }
-
     private void begin(NodeCall call, Wish wish) {
         if (worker.getQueue().remainingCapacity() == 0) {
             throw Errors.err("too many slots are being set, try again later");
         }
-        Keyspace keyspace = call.keyspace();
         BlockedClient client = call.session().suspension().block(0, BlockedCommand.WITHOUT_TIMEOUT);
         boolean mayLoseKeys = wish.verb().equals("MIGRATING") && StandaloneDatabases.isSlotOfServer(wish.slot());
-        if (!mayLoseKeys && !tellsReplicas()) {
-            CompletableFuture<Output.Answer> ordered = services.order(wish.request(keysLeft(keyspace, wish)));
+        if (!mayLoseKeys && !news.hasReaders()) {
+            CompletableFuture<Output.Answer> ordered = tellAndMake(wish);
             ordered.thenRun(Uncaught.reporting(() -> answer(client, ordered.resultNow())));
             return;
         }
         try {
-            worker.execute(() -> answer(client, mayLoseKeys ? open(keyspace, wish) : carryOut(keyspace, wish)));
+            worker.execute(() -> answer(client, mayLoseKeys ? open(wish) : carryOut(wish)));
         } catch (RejectedExecutionException _) {
             answer(client, new Output.Answer(0, null, "ERR the server is shutting down"));
         }
@@ -240,10 +300,9 @@ final class SetSlotCommand implements AutoCloseable {
      * Marks a slot as migrating in which there may be keys of a standalone server. The slot gets no more of them from then on. If a
      * client has added one since the request was checked, the slot becomes stable again.
      */
-    private Output.Answer open(Keyspace keyspace, Wish wish) {
+    private Output.Answer open(Wish wish) {
         try {
-            Output.Answer answer = tellsReplicas()
-                    ? carryOut(keyspace, wish) : services.ask(wish.request(false));
+            Output.Answer answer = carryOut(wish);
             if (answer.error() != null) {
                 return answer;
             }
@@ -252,7 +311,7 @@ final class SetSlotCommand implements AutoCloseable {
             if (refusal == null) {
                 return answer;
             }
-            carryOut(keyspace, new Wish(wish.slot(), "STABLE", "", wish.timeoutMs()));
+            carryOut(new Wish(wish.slot(), "STABLE", "", wish.timeoutMs()));
             return new Output.Answer(0, null, refusal.text());
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
@@ -260,25 +319,52 @@ final class SetSlotCommand implements AutoCloseable {
         }
     }
 
-    /** Makes the change on a node with replicas: tells the replicas first, and waits for them. */
-    private Output.Answer carryOut(Keyspace keyspace, Wish wish) {
+    private Output.Answer rehearse(Wish wish) {
+        return services.ask(new OperatorRequest.Rehearse(request(wish)));
+    }
+
+    /** Does not wait for the replicas. */
+    private CompletableFuture<Output.Answer> tellAndMake(Wish wish) {
+        return news.begin(wish.change()) ? make(wish) : CompletableFuture.completedFuture(TAKING_OVER);
+    }
+
+    /** Makes a change that the replicas were told. */
+    private CompletableFuture<Output.Answer> make(Wish wish) {
+        String hold = "setslot-" + holds.incrementAndGet();
+        boolean begins = wish.verb().equals("MIGRATING") && services.view().migratingTo(wish.slot()) == null;
+        if (begins) {
+            condition.keyMoves().begin(wish.slot());
+        }
+        if (begins && condition.writeQuorum()) {
+            condition.delays().hold(hold, SlotSet.of(wish.slot()));
+        }
+        CompletableFuture<Output.Answer> ordered = services.order(request(wish));
+        return ordered.thenRun(Uncaught.reporting(() -> {
+            condition.delays().release(hold);
+            news.end(wish.change(), ordered.resultNow().error() == null);
+        })).thenCompose(_ -> ordered);
+    }
+
+    /** Makes the change after the replicas have it. */
+    private Output.Answer carryOut(Wish wish) {
         try {
-            Output.Answer refusal =
-                    services.ask(new OperatorRequest.Rehearse(wish.request(keysLeft(keyspace, wish))));
+            Output.Answer refusal = rehearse(wish);
             if (refusal.error() != null) {
                 return refusal;
             }
-            if (!services.replicas().tell(wish.forReplicas())) {
-                return new Output.Answer(0, null, "ERR " + TAKING_OVER);
+            if (!news.begin(wish.change())) {
+                return TAKING_OVER;
             }
-            boolean confirmed = services.replicas().awaitAll(wish.timeoutMs() == UNTIMED ? REPLICAS_MS : wish.timeoutMs());
+            long timeoutMs = wish.timeoutMs() == UNTIMED ? REPLICAS_MS : wish.timeoutMs();
+            boolean confirmed = !news.hasReaders() || services.replicas().awaitAll(timeoutMs);
             if (!confirmed && wish.timeoutMs() != UNTIMED) {
+                news.end(wish.change(), false);
                 return new Output.Answer(0, null, Errors.NO_REPLICAS.getMessage());
             }
             if (!confirmed) {
                 log.warning("Not all replicas have confirmed SETSLOT of slot " + wish.slot() + " in time");
             }
-            return services.ask(wish.request(keysLeft(keyspace, wish)));
+            return make(wish).join();
         } catch (RuntimeException stopped) {
             log.warning("SETSLOT was not carried out: " + stopped);
             return new Output.Answer(0, null, "ERR the server is shutting down");

@@ -3,14 +3,14 @@ package io.granary.node.cluster;
 /** The replicas of this node, as receivers of migrating and importing slots. */
 public interface SlotReplicas {
 
-    /** Whether there are replicas, and all of them understand CLUSTER SETSLOT in the replication stream. */
+    /** Whether there are replicas that need CLUSTER SETSLOT in the replication stream, and none that forbids it. */
     boolean understandSlots();
 
     /** Whether no replica reads the replication stream at this moment. */
     boolean areAbsent();
 
-    /** Appends a request to the replication stream. Returns false while nothing may be appended, because a replica takes over. */
-    boolean tell(byte[] request);
+    /** Appends a request about a slot to the stream. Redirects wait for it as for a write. Returns false while a replica takes over. */
+    boolean tell(byte[] request, int slot);
 
     /** Waits until all replicas that keep up have confirmed the requests. Returns false after the timeout. Not for an event loop. */
     boolean awaitAll(long timeoutMs);

@@ -19,6 +19,7 @@ public final class NodeCondition {
     private static final long WRITES = CommandFlag.WRITE.bit() | CommandFlag.MAY_REPLICATE.bit();
 
     private final ClientDelays delays = new ClientDelays(this::delaysChanged);
+    private final KeyMoves keyMoves = new KeyMoves();
     private volatile boolean quiet = true;
     private volatile boolean expiresActively = true;
     private volatile boolean halted;
@@ -56,6 +57,15 @@ public final class NodeCondition {
     /** The clients that wait for the end of a pause, for held slots, or for the promotion of this node. */
     public ClientDelays delays() {
         return delays;
+    }
+
+    public KeyMoves keyMoves() {
+        return keyMoves;
+    }
+
+    /** Whether the keys that are left of a MIGRATING slot must not change. See {@link KeyMoves}. */
+    public boolean freezesKeys(int migratingSlot) {
+        return writeQuorum && keyMoves.isInterrupted(migratingSlot);
     }
 
     private synchronized void delaysChanged() {
@@ -290,6 +300,7 @@ public final class NodeCondition {
         synchronized (this) {
             dataEra += replica == on ? 0 : 1;
             replica = on;
+            keyMoves.interruptAll();
             listener.run();
         }
         // a pause may last, but another node serves the waiting clients now

@@ -9,6 +9,7 @@ import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.ClientRules;
 import io.granary.node.condition.GroupGuard;
 import io.granary.node.condition.NodeCondition;
+import io.granary.node.routing.KeyCensus;
 import io.granary.node.routing.Route;
 import io.granary.node.routing.Router;
 import io.granary.node.transaction.CommandQueue;
@@ -23,6 +24,7 @@ import io.granary.slots.command.Group;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -365,7 +367,7 @@ final class Admission {
         boolean local = command.name().equals("MIGRATE") || command.name().equals("CLUSTERSCAN");
         boolean whenDown = channel ? services.shardChannelsWhenDown() : services.readsWhenDown();
         Router.Terms terms = new Router.Terms(write, asking, channel || session.readOnly(), whenDown, local);
-        Route route = Router.route(view, unit.slot(), terms, census -> {
+        Route route = route(view, unit.slot(), terms, census -> {
             if (!channel) {
                 new HeldKeys(services, session, unit.slot(), census).count(unit);
             }
@@ -389,7 +391,13 @@ final class Admission {
         }
         Router.Terms terms = new Router.Terms(
                 command.is(CommandFlag.WRITE), session.asking(), session.readOnly(), services.readsWhenDown(), false);
-        return Router.route(view, slot, terms, census -> new HeldKeys(services, session, slot, census).count(command, request));
+        return route(view, slot, terms, census -> new HeldKeys(services, session, slot, census).count(command, request));
+    }
+
+    private Route route(ClusterView view, int slot, Router.Terms terms, Consumer<KeyCensus> keys) {
+        Route route = Router.route(view, slot, terms, keys);
+        boolean changesLeftKeys = route instanceof Route.Here && terms.write() && !terms.local() && view.migratingTo(slot) != null;
+        return changesLeftKeys && services.condition().freezesKeys(slot) ? new Route.Interrupted() : route;
     }
 
     /**

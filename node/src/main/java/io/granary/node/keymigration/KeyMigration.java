@@ -4,6 +4,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
 import io.granary.node.commands.ValuePayload;
+import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.resp.RequestEncoder;
 import io.granary.resp.RequestWriter;
 import io.granary.slots.SlotSet;
@@ -14,6 +15,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * target. So the target is asked to wait for its replicas before the keys are removed (WAIT, which any Redis knows), and
  * clients are not redirected to the target before this node's own replicas know that the keys have gone. Both waits are
  * bounded; after them it is as in Redis. If the target is lost during its wait, the keys stay here, and may be there as
- * well: the value at the source counts.
+ * well: the value at the source counts ({@link io.granary.node.condition.KeyMoves}). With a write quorum, neither bound matters:
+ * the target's answer waits for its quorum, and a redirect for that of this node.
  *
  * <p>Many keys are sent in pieces. Each piece is sent as a whole before its answers are read, and removed before the next
  * is sent. So an error leaves each key in one place.
@@ -57,6 +60,10 @@ final class KeyMigration {
     private TargetConnection target;
     private boolean mayReconnect = true;
     private boolean removedSome;
+    /** Whether the first piece was sent twice. The first attempt may have arrived. */
+    private boolean resent;
+    /** Whether the target may have keys that are still here. */
+    private boolean doubled;
 
     /**
      * Connects to the target.
@@ -108,6 +115,9 @@ final class KeyMigration {
             }
             whole = true;
         } finally {
+            if (doubled && !transfer.copy()) {
+                services.condition().keyMoves().interrupt(transfer.slot());
+            }
             services.condition().delays().release(name);
             if (whole) {
                 connections.keep(transfer.host(), transfer.port(), target);
@@ -157,6 +167,7 @@ final class KeyMigration {
                     throw e;
                 }
                 mayReconnect = false;
+                resent = true;
                 target.close();
                 target = connect();
             }
@@ -167,6 +178,8 @@ final class KeyMigration {
 
     private int send(int from, List<byte[]> sent) throws TransferException {
         greet();
+        preventOldValues();
+        doubled = true;
         long bytes = 0;
         int next = from;
         while (next < transfer.keys().size() && sent.size() < PIECE_KEYS && bytes < PIECE_BYTES) {
@@ -182,6 +195,17 @@ final class KeyMigration {
         }
         target.flush(transfer.timeoutMs());
         return next;
+    }
+
+    /** The target of a move must get no value that a failover takes back, or that clients have changed at another node since. */
+    private void preventOldValues() throws TransferException {
+        if (services.condition().writeQuorum() && services.view().get().migratingTo(transfer.slot()) != null) {
+            target.discardAtClose();
+            ConfirmedReads reads = services.reads().get();
+            if (!reads.await(reads.term(), services.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(transfer.timeoutMs()))) {
+                throw TransferException.unconfirmed();
+            }
+        }
     }
 
     /**
@@ -261,10 +285,12 @@ final class KeyMigration {
         String refused = null;
         List<byte[]> arrived = new ArrayList<>();
         TransferException broken = null;
+        boolean refusedButThere = false;
         try {
             for (byte[] key : sent) {
                 String line = refusal(answer());
                 refused = refused == null ? line : refused;
+                refusedButThere |= line != null && (resent || line.startsWith("UNCONFIRMED") || line.startsWith("BUSYKEY"));
                 if (line == null) {
                     arrived.add(key);
                     mayReconnect = false;
@@ -281,6 +307,7 @@ final class KeyMigration {
         if (!transfer.copy() && !arrived.isEmpty() && safe) {
             remove(arrived);
         }
+        doubled = broken != null || refusedButThere;
         if (refused != null) {
             throw TransferException.refused(refused);
         }

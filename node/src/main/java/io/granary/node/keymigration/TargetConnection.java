@@ -78,6 +78,15 @@ final class TargetConnection implements AutoCloseable {
         }
     }
 
+    /** The end of the connection discards the bytes that have not left. After a partition, they could arrive minutes later. */
+    void discardAtClose() throws TransferException {
+        try {
+            channel.setOption(StandardSocketOptions.SO_LINGER, 0);
+        } catch (IOException _) {
+            throw TransferException.writing(false);
+        }
+    }
+
     /** Waits until the socket is ready. Returns false after the timeout. */
     private boolean await(int operation, long timeoutMs) throws IOException {
         key.interestOps(operation);

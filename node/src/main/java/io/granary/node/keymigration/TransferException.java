@@ -35,6 +35,10 @@ final class TransferException extends Exception {
                 + " (master -> replica?)", true);
     }
 
+    static TransferException unconfirmed() {
+        return new TransferException("IOERR error or timeout waiting for the write quorum and the lease of this node", true);
+    }
+
     /** Whether a new connection would not help: the timeout has passed, or the target has refused. */
     boolean isFinal() {
         return timedOut;

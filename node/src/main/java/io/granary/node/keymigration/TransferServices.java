@@ -6,6 +6,7 @@ import io.granary.node.changes.UnitLog;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.condition.PauseBarrier;
 import io.granary.node.config.BooleanSetting;
+import io.granary.node.dispatch.ConfirmedReads;
 import io.granary.node.fault.Faults;
 import io.granary.node.network.SourceAddress;
 import io.granary.node.replication.replicas.Replicas;
@@ -27,4 +28,4 @@ import java.util.function.Supplier;
 public record TransferServices(
         Keyspace keyspace, NodeCondition condition, PauseBarrier barrier, UnitLog log, ImplicitDeletes removals,
         Replicas replicas, Supplier<ClusterView> view, BooleanSetting packs, SourceAddress source, NodeTls tls, Clock clock,
-        Faults faults) {}
+        Faults faults, Supplier<ConfirmedReads> reads) {}

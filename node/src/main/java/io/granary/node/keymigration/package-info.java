@@ -11,7 +11,8 @@
  * key has gone. If a node dies while a key is sent, both sides may have the key; then the value at the source counts. The new
  * owner claims the slot without asking another node. Until a majority knows of this claim, a replica that is elected in place
  * of the source may take the slot back. The slot is then open again, and the keys stay where they are
- * ({@code UnconfirmedClaims}). This also holds after a restart.
+ * ({@code UnconfirmedClaims}). This also holds after a restart. A write quorum adds the waits and syncs of
+ * docs/internals/protocols/move-key-by-key.md.
  *
  * <p>The event loops count the processor time of each slot ({@code SlotCounts}). This needs no further clock reading, because
  * each command reads the clock anyway.

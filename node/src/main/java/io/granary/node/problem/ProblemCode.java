@@ -44,6 +44,10 @@ public enum ProblemCode {
     HAND_OVER_OPEN("Start the nodes of the other shard, or repair the network"),
     /** The node of the problem is the other end. Its fact {@code direction} is {@code to} or {@code from}. */
     SLOT_OPEN("Unless a move is running, finish or revert the move"),
+    /** With a write quorum, the keys that the source still has do not change. */
+    MOVE_INTERRUPTED("Finish the move with granary fix"),
+    /** A slot was closed while a node other than its owner had keys of it. */
+    STRAY_KEYS("Move the keys to their owner with granary fix"),
     /** The node of the problem is a member at whose address another node answers. */
     ADDRESS_TAKEN("Start the member, at another address if necessary. If it is lost for good, remove it from the cluster"),
     /** The node of the problem runs, but a link of the bus to it fails at the proof of the secret. */

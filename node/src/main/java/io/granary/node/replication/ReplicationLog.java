@@ -332,6 +332,18 @@ public final class ReplicationLog implements UnitLog, AutoCloseable {
         }
     }
 
+    /** Lets replies about a slot wait for the present end of the log, as after a change of its keys. */
+    public void touch(int slot) {
+        lock.lock();
+        try {
+            if (active) {
+                noteChange(slot);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
     private void noteChange(int slot) {
         SlotEnds noted = ends;
         if (noted != null) {

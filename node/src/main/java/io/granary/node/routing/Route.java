@@ -45,6 +45,16 @@ public sealed interface Route {
         }
     }
 
+    /** No node runs the write at present: the move of its slot was interrupted, and both nodes may have its keys. */
+    record Interrupted() implements Route {
+        public static final String REASON = "The move of this slot was interrupted. Its keys can change again when they have moved";
+
+        @Override
+        public String error(PreferredEndpoint endpoint, boolean tls) {
+            return "TRYAGAIN " + REASON;
+        }
+    }
+
     /** No node runs the request: the slot has no owner, or the cluster is down. */
     record Down(String text) implements Route {
         public static final Down UNBOUND = new Down("CLUSTERDOWN Hash slot not served");

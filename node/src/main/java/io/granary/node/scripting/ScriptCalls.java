@@ -271,8 +271,13 @@ final class ScriptCalls {
     private void requireNotHeld(int found) {
         NodeCondition condition = services.condition();
         if (!caller.trusted() && !condition.replica() && (!readOnly || condition.linearizable()) && condition.holds(found)) {
-            throw wrote || script.inTransaction() ? Errors.err(MOVING_KEY) : new CommandException("TRYAGAIN " + MOVING_KEY);
+            throw notNow(MOVING_KEY);
         }
+    }
+
+    /** Clients repeat a request after TRYAGAIN, so it must have changed nothing. */
+    private CommandException notNow(String reason) {
+        return wrote || script.inTransaction() ? Errors.err(reason) : new CommandException("TRYAGAIN " + reason);
     }
 
     /** The view that decides on a slot whose lock is held. A further slot may have been handed over before the script had its lock. */
@@ -293,7 +298,10 @@ final class ScriptCalls {
         return command.is(CommandFlag.FAST) ? services.condition().linearizable() : !taken.isEmpty() || holdsKeys();
     }
 
-    private static void requireHere(Route route) {
+    private void requireHere(Route route) {
+        if (route instanceof Route.Interrupted) {
+            throw notNow(Route.Interrupted.REASON);
+        }
         if (!(route instanceof Route.Here)) {
             throw route == Route.Down.READ_ONLY ? DOWN_FOR_WRITES : route == Route.Down.CLUSTER ? DOWN : OTHER_NODE;
         }

@@ -6,6 +6,7 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.Hindrances;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
+import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.BadValueException;
 import io.granary.node.config.Configuration;
 import io.granary.node.kit.TestFaults;
@@ -52,7 +53,8 @@ final class CommandBench implements ClusterServices {
         this.keyspace = keyspace;
         this.table = new CommandTable<>(List.of(
                 new ClusterReports(this).table(),
-                new ClusterSlotsCommands(this, new SetSlotCommand(this, NodeLog.silent(), TestFaults.threads())).table(),
+                new ClusterSlotsCommands(this, new SetSlotCommand(
+                        this, keyspace, new NodeCondition(), NodeLog.silent(), TestFaults.threads())).table(),
                 new ClusterMembershipCommands(this).table()));
     }
 
@@ -172,7 +174,7 @@ final class CommandBench implements ClusterServices {
             }
 
             @Override
-            public boolean tell(byte[] request) {
+            public boolean tell(byte[] request, int slot) {
                 return fail("this node has no replicas");
             }
 

@@ -8,7 +8,6 @@ import io.granary.gossip.NodeView;
 import io.granary.node.system.Clock;
 import io.granary.slots.Slot;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -17,14 +16,10 @@ import org.junit.jupiter.api.Test;
 /** When a new view becomes visible, and when the keys of lost slots are deleted. */
 class PublishedViewTest {
 
-    /** A delayed task of the bus's thread. */
-    private record Delayed(Runnable task, long delayMs) {}
-
     private final List<int[]> dropped = new ArrayList<>();
-    private final List<Delayed> delayed = new ArrayList<>();
+    private final List<Runnable> delayed = new ArrayList<>();
     private final List<Runnable> promotions = new ArrayList<>();
-    private final PublishedView shown =
-            new PublishedView(dropped::add, (task, delayMs) -> delayed.add(new Delayed(task, delayMs)), Clock.SYSTEM);
+    private final PublishedView shown = new PublishedView(dropped::add, delayed::add, Clock.SYSTEM);
     private final ReplicationOrders replication = new LoneReplication() {
         @Override
         public void promote(long epoch, Runnable done) {
@@ -32,14 +27,10 @@ class PublishedViewTest {
         }
     };
 
-    private static ClusterView view(Integer... migrating) {
+    private static ClusterView view() {
         NodeView me = new NodeView(
                 new NodeId("a".repeat(40)), "127.0.0.1", 1, 0, 2, "", "", "", "", Set.of(), null, 0, 0, 1, true, 0);
-        Map<Integer, NodeView> open = new HashMap<>();
-        for (Integer slot : migrating) {
-            open.put(slot, me);
-        }
-        return MadeUpView.of(me, List.of(me), new NodeView[Slot.COUNT], open, Map.of(), true, 1, 1);
+        return MadeUpView.of(me, List.of(me), new NodeView[Slot.COUNT], Map.of(), Map.of(), true, 1, 1);
     }
 
     @Test
@@ -54,20 +45,9 @@ class PublishedViewTest {
         assertThat(dropped).isEmpty();
         promotions.getFirst().run();
         assertThat(shown.view()).as("on the bus's thread only").isSameAs(before);
-        delayed.getFirst().task().run();
+        delayed.getFirst().run();
         assertThat(shown.view()).isSameAs(after);
         assertThat(dropped).containsExactly(new int[] {1});
-    }
-
-    @Test
-    void keysOfASlotThatWasOnItsWayAreKeptForAWhile() {
-        shown.publish(view(1), replication);
-        shown.publish(view(), replication);
-        shown.drop(new int[] {1, 2});
-        assertThat(dropped).containsExactly(new int[] {2});
-        assertThat(delayed.getFirst().delayMs()).isPositive();
-        delayed.getFirst().task().run();
-        assertThat(dropped).containsExactly(new int[] {2}, new int[] {1});
     }
 
     @Test

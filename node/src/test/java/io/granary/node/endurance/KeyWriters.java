@@ -80,7 +80,7 @@ final class KeyWriters {
     private boolean writeNewKey(ClusterClient client, String tag) {
         String key = tag + keys++;
         try {
-            return client.askFor(key, "SET", key, key).text().equals("OK") && acknowledged.add(key);
+            return client.askFollowingAsk("SET", key, key).text().equals("OK") && acknowledged.add(key);
         } catch (IOException _) {
             return false;
         }
@@ -106,6 +106,22 @@ final class KeyWriters {
             try (ClusterClient client = client(() -> true)) {
                 cluster.await("the slot of " + tag + " takes a write", () -> writeNewKey(client, tag));
             }
+        }
+    }
+
+    /** Reads the acknowledged keys one by one, as in a slot that moves. Returns false after an error, and fails if a key is missing. */
+    boolean findsEachKey() {
+        try (ClusterClient client = client(() -> false)) {
+            for (String key : acknowledged.stream().filter(each -> each.startsWith(TAGS.getFirst())).toList()) {
+                Frame value = client.askFollowingAsk("GET", key);
+                if (value.isError()) {
+                    return false;
+                }
+                assertThat(value).withFailMessage("HIDDEN %s", key).isInstanceOf(Frame.Bulk.class);
+            }
+            return true;
+        } catch (IOException _) {
+            return false;
         }
     }
 

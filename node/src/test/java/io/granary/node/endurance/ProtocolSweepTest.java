@@ -37,6 +37,21 @@ class ProtocolSweepTest {
                 .play();
     }
 
+    /** The target needs a new epoch. Clients must find each key also before the operator goes on. */
+    @Swept(cases = 2)
+    void moveKeyByKey() throws IOException {
+        start();
+        DurableNode r2 = cluster.newReplica("R2", cluster.p2);
+        p1.ask("CLUSTER", "BUMPEPOCH");
+        KeyByKeyMove move = new KeyByKeyMove(cluster, p1, cluster.p2);
+        sweep(p1, r1, cluster.p2, r2)
+                .step("the slot is open", move::opens)
+                .step("some keys have moved", () -> move.moves(10))
+                .repeatedStep("no key is hidden", writers::findsEachKey)
+                .repeatedStep("the move ends", move::ends)
+                .play();
+    }
+
     /** The old primary goes on with a history of its own. P2 stands for the voters. */
     @Swept
     void failover() throws IOException {

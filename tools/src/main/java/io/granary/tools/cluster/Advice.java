@@ -60,6 +60,7 @@ final class Advice {
             case REPLICA_LINK -> causedBy(node, survey.find(node.self().primaryId()).stream().toList()).orElse(problem.advice());
             case NO_QUORUM -> involved.isEmpty() ? moreReplicas(node, problem) : causedBy(node, involved).orElse(problem.advice());
             case TOO_FEW_REPLICAS -> moreReplicas(node, problem);
+            case MOVE_INTERRUPTED, STRAY_KEYS -> againstVotes().or(() -> starting(survey.down())).orElse(closeSlots());
             case STANDALONE_UNSERVED -> againstVotes().orElse(closeSlots());
             case NODE_UNREACHABLE -> "Repair the network between " + node.address() + " and "
                     + Phrases.addresses(involved.stream().filter(NodeReport::runs).toList());

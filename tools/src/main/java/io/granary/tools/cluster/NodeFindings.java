@@ -88,6 +88,10 @@ final class NodeFindings {
             // its replicas run, so the reason why none of them is elected comes first
             return Urgency.NONE;
         }
+        if (problem.is(ProblemCode.MOVE_INTERRUPTED)) {
+            // no key moves before the other reasons for refused writes are gone
+            return Urgency.NONE;
+        }
         if (problem.effect() == Effect.NO_SERVICE && own.intersects(availability.unserved())) {
             return Urgency.NO_SERVICE;
         }
@@ -111,6 +115,7 @@ final class NodeFindings {
         }
         return switch (problem.known()) {
             case NODE_UNREACHABLE -> Kind.SUSPECTED;
+            case STRAY_KEYS -> Kind.STRAY_KEYS;
             case MEMORY_FULL -> Kind.MEMORY_FULL;
             case AOF_FAILED, SAVE_FAILED -> Kind.SAVE_FAILED;
             case REPLICA_LINK -> Kind.REPLICA_LINK;

@@ -1,5 +1,6 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.problem.ProblemCode;
 import io.granary.slots.SlotSet;
 import io.granary.tools.client.Access;
 import io.granary.tools.cluster.Failover.Manner;
@@ -17,7 +18,7 @@ import java.util.Map;
  * the vote of a lost primary, and neither side takes other slots meanwhile. So the cluster then forgets these primaries, and the
  * nodes decide the hand-over themselves. Both change the owners, so the other steps of such a plan are only a forecast.
  *
- * <p>Each other slot that is in question (without an owner, with several, or open somewhere) is looked at by itself:
+ * <p>Each other slot that is in question (without an owner, with several, open, or with stray keys) is looked at by itself:
  *
  * <ol>
  *   <li>The owner of the slot is the node that claims it; if several nodes claim it, the one with the highest config epoch,
@@ -130,7 +131,9 @@ public final class RepairPlan {
     private SlotSet inQuestion() {
         SlotSet open = SlotSet.of(survey.primaries().stream()
                 .flatMap(primary -> primary.self().open().stream()).mapToInt(OpenSlot::slot));
-        return SlotSet.ALL.minus(survey.covered()).plus(survey.coveredTwice()).plus(open);
+        SlotSet stray = survey.complaints().map(Complaint::problem).filter(problem -> problem.is(ProblemCode.STRAY_KEYS))
+                .map(NodeProblem::slots).reduce(SlotSet.EMPTY, SlotSet::plus);
+        return SlotSet.ALL.minus(survey.covered()).plus(survey.coveredTwice()).plus(open).plus(stray);
     }
 
     private void consider(int slot) {

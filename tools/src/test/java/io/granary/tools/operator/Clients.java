@@ -110,6 +110,9 @@ final class Clients {
             readable = attempt.read ? readable.plus(attempt.slots) : readable;
             writable = attempt.read && attempt.written ? writable.plus(attempt.slots) : writable;
         }
+        if (site.answering().stream().anyMatch(Clients::refusesMovingKey)) {
+            writable = writable.minus(SlotSet.of(Fault.MOVED_SLOT));
+        }
         boolean standalone = atPorts.stream().map(CompletableFuture::join).toList().stream().allMatch(attempt -> attempt.read && attempt.written);
         return new Experience(Slot.COUNT - readable.size(), readable.size() - writable.size(), standalone);
     }
@@ -133,6 +136,17 @@ final class Clients {
                     : attempt(server.port(), new Write(TAGS[slot] + name, slot, false, false), slots, lasting);
         } catch (IOException _) {
             return new Attempt(SlotSet.EMPTY, false, false);
+        }
+    }
+
+    private static boolean refusesMovingKey(SimulatedServer server) {
+        try {
+            if (server.view().migratingTo(Fault.MOVED_SLOT) != null) {
+                Site.call(server.port(), "PERSIST", TAGS[Fault.MOVED_SLOT]);
+            }
+            return false;
+        } catch (IOException refusal) {
+            return String.valueOf(refusal.getMessage()).contains("interrupted");
         }
     }
 

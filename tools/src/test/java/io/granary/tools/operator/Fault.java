@@ -18,7 +18,7 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
     private static final int ALL_COMMANDS_PAUSED_MS = 30_000;
     private static final int WRITES_PAUSED_MS = 86_400_000;
     /** Slot 0 has keys of the standalone server, which do not move key by key. */
-    private static final int MOVED_SLOT = 1;
+    static final int MOVED_SLOT = 1;
 
     enum Kind {
         /** The node runs again when the operator starts it. */

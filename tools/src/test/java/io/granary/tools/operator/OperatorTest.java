@@ -189,6 +189,20 @@ class OperatorTest extends WithOperator {
     }
 
     @Simulated
+    void aMoveKeyByKeyIsFinishedAfterItsSourceHasFailed() throws IOException {
+        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+            Clients clients = new Clients(site);
+            clients.fill();
+            new Fault(Kind.OPEN_SLOT, 0, true, 0).strike(site);
+            site.lose(site.servers().getFirst(), false);
+            Pause.ms(4L * NODE_TIMEOUT_MS);
+            assertThat(operator(site).ask("check").out()).contains("their move was interrupted");
+            repair(site, clients, operator(site));
+            clients.requireWrites(SlotSet.EMPTY);
+        }
+    }
+
+    @Simulated
     void aNodeWithoutAClusterAsksForNoReplica() throws IOException {
         try (Site site = new Site(folders, Setting.ZONES, NODE_TIMEOUT_MS, 1, 0, List.of())) {
             Pause.ms(LONG_MS);

@@ -45,6 +45,8 @@ public final class Replicas {
     private final SyncCounts counts = new SyncCounts();
     private final ReplicaLevels levels;
     private final ReplicaDatabases databases;
+    private final NodeCondition condition;
+    private volatile Runnable onSync = () -> { };
     private volatile Refused refused = Refused.NONE;
     private volatile boolean failingOver;
 
@@ -65,6 +67,7 @@ public final class Replicas {
             ReplicationLog history, Snapshots snapshots, Keyspace keyspace, NodeCondition condition, HistoryIds ids,
             Clock clock, NodeLog log, Supplier<ByteBufAllocator> allocator, Configuration configuration, Quorum parts) {
         this.history = history;
+        this.condition = condition;
         this.clock = clock;
         this.log = log;
         this.allocator = allocator;
@@ -209,6 +212,7 @@ public final class Replicas {
         }
         counts.partialBegun();
         awaited.arrived(next - 1);
+        syncBegins();
         link.goOn(place, history.ids().id());
     }
 
@@ -323,9 +327,29 @@ public final class Replicas {
 
     // ---- messages in the stream ----
 
-    /** Whether there are replicas, and all of them understand CLUSTER SETSLOT in the stream. */
+    /** Whether CLUSTER SETSLOT belongs into the stream: all replicas understand it, or one that may count for the write quorum. */
     public boolean understandSlots() {
-        return allUnderstand(ReplicaCapabilities::movesSlots);
+        return allUnderstand(ReplicaCapabilities::movesSlots)
+                || condition.writeQuorum() && Arrays.stream(links.replicas()).anyMatch(link -> link.identity() != null);
+    }
+
+    /** Sets the listener that may {@link #tell} what a replica must know after its sync. The locks of all slots may be held. */
+    public void onSync(Runnable told) {
+        onSync = told;
+    }
+
+    /** A replica has got its position in the log. */
+    void syncBegins() {
+        onSync.run();
+    }
+
+    /** As {@link #tell}, for a primary. Replies about the slot then wait for the request as for a write. */
+    public boolean tellAbout(int slot, byte[] request) {
+        boolean told = !condition.replica() && tell(request);
+        if (told) {
+            history.touch(slot);
+        }
+        return told;
     }
 
     /** Whether no replica reads the stream at this moment. */

@@ -144,6 +144,13 @@ public final class ClusterClient implements AutoCloseable {
         return askAll(database, words[1], List.of(request(words))).getFirst();
     }
 
+    /** As {@link #ask}, and follows one ASK. */
+    public Frame askFollowingAsk(String... words) throws IOException {
+        Frame reply = ask(words);
+        return reply.isError() && reply.text().startsWith("ASK ")
+                ? send(ClusterConnection.portOf(reply.text()), 0, List.of(request("ASKING"), request(words))).getLast() : reply;
+    }
+
     /** Asks the primary of a key. */
     public Frame askFor(String key, String... words) throws IOException {
         return askAll(0, key, List.of(request(words))).getFirst();

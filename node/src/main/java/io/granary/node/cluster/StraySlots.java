@@ -1,0 +1,60 @@
+package io.granary.node.cluster;
+
+import io.granary.gossip.ClusterView;
+import io.granary.gossip.OperatorRequest;
+import io.granary.slots.SlotSet;
+import io.granary.slots.keyspace.Keyspace;
+import java.util.stream.Stream;
+
+/**
+ * The slots of other shards that were closed while this node had keys of them. No client finds these keys, but they may be the only copy.
+ * After a restart, {@link LoadedSlots} opens such slots again. Takes no lock of a slot.
+ */
+final class StraySlots {
+
+    private final ClusterServices services;
+    private final Keyspace keyspace;
+    /** The slots that were open at the last tick. DELSLOTS and FORGET close slots, too. */
+    private SlotSet wereOpen = SlotSet.EMPTY;
+    private volatile SlotSet stray = SlotSet.EMPTY;
+
+    StraySlots(ClusterServices services, Keyspace keyspace) {
+        this.services = services;
+        this.keyspace = keyspace;
+    }
+
+    /** Leaves out the slots that are open again. */
+    SlotSet current() {
+        return withKeysOfOthers(stray).minus(open());
+    }
+
+    /** To be called before a slot becomes stable, because a primary without slots may then become a replica. */
+    synchronized void closing(int slot) {
+        update(SlotSet.of(slot));
+    }
+
+    synchronized void tick() {
+        SlotSet open = open();
+        update(wereOpen.minus(open));
+        wereOpen = open;
+    }
+
+    private void update(SlotSet closed) {
+        SlotSet now = withKeysOfOthers(stray.plus(closed));
+        if (!now.equals(stray)) {
+            stray = now;
+            var _ = services.order(new OperatorRequest.StrayKeys(now));
+        }
+    }
+
+    private SlotSet withKeysOfOthers(SlotSet slots) {
+        ClusterView view = services.view();
+        return slots.filter(slot -> !view.isOfMyShard(slot) && keyspace.sizeOfSlot(slot) > 0
+                && !keyspace.hidden().contains(slot) && !view.handOvers().kept().contains(slot));
+    }
+
+    private SlotSet open() {
+        ClusterView view = services.view();
+        return SlotSet.of(Stream.concat(view.migrating().keySet().stream(), view.importing().keySet().stream()).mapToInt(slot -> slot));
+    }
+}

@@ -1,0 +1,145 @@
+package io.granary.node.endurance;
+
+import static io.granary.node.endurance.DurableCluster.SLOT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+
+/** The histories of a move key by key that one outage of {@link ProtocolSweepTest} does not reach. The slot moves from P1 to P2. */
+class InterruptedKeyMoveTest {
+
+    private static final String KEY = "{b}key";
+    private static final int SOME = 5;
+    private static final int LONG_MS = 12_000;
+
+    private DurableCluster cluster;
+    private DurableNode p1;
+    private DurableNode r1;
+    private DurableNode p2;
+    private KeyWriters writers;
+    private KeyByKeyMove move;
+
+    private void start(String... directives) throws IOException {
+        cluster = new DurableCluster(Sweep.NODE_TIMEOUT_MS, directives);
+        p1 = cluster.p1;
+        p2 = cluster.p2;
+        r1 = cluster.newReplica("R1", p1);
+        cluster.awaitCountedReplicas();
+        writers = new KeyWriters(cluster);
+        move = new KeyByKeyMove(cluster, p1, p2);
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    @Simulated
+    void aReplicaThatJoinsDuringTheMoveRedirectsToTheMovedKeys() throws IOException {
+        start();
+        assertThat(move.opens() && move.moves(SOME)).isTrue();
+        handOverTo(cluster.newReplica("N", p1));
+        finish();
+    }
+
+    @Simulated
+    void theSlotStaysOpenOverTwoFailovers() throws IOException {
+        start();
+        assertThat(move.opens() && move.moves(SOME)).isTrue();
+        handOverTo(r1);
+        handOverTo(p1);
+        finish();
+    }
+
+    /** After a DEL at the source, clients would be redirected to the copy. */
+    @Simulated
+    void aKeyThatMayBeOnBothSidesChangesOnlyAfterItHasMoved() throws IOException {
+        start();
+        assertThat(p1.accepts("SET", KEY, "first") && move.opens() && p1.accepts("SET", KEY, "value")).isTrue();
+        p2.ask("CLIENT", "PAUSE", "500", "WRITE");
+        assertThat(move.migrate(List.of(KEY))).startsWith("IOERR");
+
+        assertThat(p1.ask("DEL", KEY)).startsWith("TRYAGAIN");
+        assertThat(p1.ask("EVAL", "return redis.call('DEL', KEYS[1])", "1", KEY)).startsWith("TRYAGAIN");
+        handOverTo(r1);
+        assertThat(move.opens()).isTrue();
+        assertThat(r1.ask("DEL", KEY)).startsWith("TRYAGAIN");
+        assertThat(r1.ask("GET", KEY)).isEqualTo("value");
+        finish();
+        assertThat(p2.ask("DEL", KEY)).isEqualTo("1");
+    }
+
+    @Simulated
+    void aReplacedTargetGetsNoNewEpoch() throws IOException {
+        start();
+        DurableNode r2 = cluster.newReplica("R2", p2);
+        cluster.awaitCountedReplicas();
+        handOverTo(r1);
+        assertThat(move.opens() && move.moves(Integer.MAX_VALUE)).isTrue();
+        long epoch = p2.view().myself().configEpoch();
+        cluster.cutOff(p2, true);
+        cluster.await("R2 is elected", () -> r2.view().myself().isPrimary());
+
+        assertThat(KeyByKeyMove.sets(p2, "NODE", p2)).isFalse();
+        assertThat(p2.view().myself().configEpoch()).isEqualTo(epoch);
+        cluster.cutOff(p2, false);
+        cluster.await("P2 follows R2", () -> !p2.view().myself().isPrimary());
+        finish();
+    }
+
+    /** redis-cli --cluster fix gives the slot away before its keys. A source that followed the new owner would lose them. */
+    @Simulated
+    void aSourceKeepsTheKeysOfItsLastSlotIfTheTargetClaimsTooEarly() throws IOException {
+        start();
+        DurableNode source = cluster.newMember("N");
+        cluster.await("N has a slot", () -> cluster.movesTo(source));
+        move = new KeyByKeyMove(cluster, source, p2);
+        assertThat(move.opens() && move.moves(SOME) && KeyByKeyMove.sets(p2, "NODE", p2)).isTrue();
+        Pause.ms(LONG_MS);
+
+        assertThat(source.view().migrating()).containsOnlyKeys(SLOT);
+        assertThat(source.accepts("CLUSTER", "SETSLOT", Integer.toString(SLOT), "STABLE")).isTrue();
+        Pause.ms(Sweep.NODE_TIMEOUT_MS);
+        assertThat(KeyByKeyMove.sets(source, "IMPORTING", p2) && move.moves(Integer.MAX_VALUE)).isTrue();
+        assertThat(source.accepts("CLUSTER", "SETSLOT", Integer.toString(SLOT), "STABLE")).isTrue();
+        cluster.await("N follows P2", () -> !source.view().myself().isPrimary());
+        writers.checkWholeCluster();
+    }
+
+    @Simulated
+    void aSourceWithoutKeysClosesTheSlotByItself() throws IOException {
+        start();
+        assertThat(move.opens() && move.moves(Integer.MAX_VALUE) && KeyByKeyMove.sets(p2, "NODE", p2)).isTrue();
+        writers.checkWholeCluster();
+    }
+
+    @Simulated
+    void aTargetWithoutSlotsThatLosesItsDataIsReplaced() throws IOException {
+        start();
+        DurableNode target = cluster.newMember("N");
+        cluster.newReplica("RN", target);
+        cluster.awaitCountedReplicas();
+        move = new KeyByKeyMove(cluster, p1, target);
+        assertThat(move.opens() && move.moves(SOME)).isTrue();
+        target.loseData();
+        target.start();
+        finish();
+    }
+
+    private void handOverTo(DurableNode replica) {
+        cluster.await(replica + " is in sync", () -> !replica.view().myself().isPrimary() && replica.isInSync());
+        Pause.ms(Sweep.NODE_TIMEOUT_MS);
+        assertThat(replica.accepts("CLUSTER", "FAILOVER")).isTrue();
+        cluster.await(replica + " leads", () -> cluster.nodes().stream().allMatch(node -> node.view().owner(SLOT).id().equals(replica.id())));
+    }
+
+    private void finish() throws IOException {
+        cluster.await("no key is hidden", writers::findsEachKey);
+        cluster.await("the move ends", move::ends);
+        writers.checkWholeCluster();
+    }
+}
