@@ -194,6 +194,11 @@ public final class Cluster implements ClusterServices, AutoCloseable {
         }
     }
 
+    /** For each member that this process has heard: whether it says that it is Granary before version 0.4.0. From any thread. */
+    public Map<NodeId, Boolean> olderMembers() {
+        return driver().olderMembers();
+    }
+
     /** Drops arriving messages of this type, for tests. A negative type drops none. */
     public void drop(long messageType) {
         if (driver != null) {

@@ -217,6 +217,11 @@ public final class GossipDriver {
         versions = told;
     }
 
+    /** As {@link Cluster#olderMembers}. */
+    Map<NodeId, Boolean> olderMembers() {
+        return links.olderMembers();
+    }
+
     /** As {@link PublishedView#onOwnersChange}. */
     public void onOwnersChange(Consumer<SlotSet> told) {
         shown.onOwnersChange(told);

@@ -17,6 +17,9 @@ import io.granary.node.pubsub.TopicKind;
 import io.granary.node.system.Clock;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * What happens on the links of the bus. Messages of the protocol become inputs of the gossip machine, and published messages go to the
@@ -31,6 +34,7 @@ final class LinkEvents implements ClusterBus.Listener {
     private final Clock clock;
     private final Complaints complaints;
     private final NodeLog log;
+    private final Map<NodeId, Boolean> older = new ConcurrentHashMap<>();
     private long droppedType = -1;
 
     LinkEvents(GossipDriver driver, PubSub pubsub, Clock clock, Complaints complaints, NodeLog log) {
@@ -98,7 +102,22 @@ final class LinkEvents implements ClusterBus.Listener {
         driver.guarded(() -> {
             driver.handleMessage(link.number(), message);
             identify(link, message.header().sender());
+            if (link.known()) {
+                noteVersion(message.header());
+            }
         });
+    }
+
+    private void noteVersion(BusHeader header) {
+        // each node sets this flag from version 0.4.0 on
+        if (older.put(header.sender(), header.stamp() != null && !header.has(BusHeader.COMPARES_OWNERS)) == null) {
+            older.keySet().removeIf(id -> driver.view().node(id) == null);
+        }
+    }
+
+    /** As {@link Cluster#olderMembers}. */
+    Map<NodeId, Boolean> olderMembers() {
+        return Collections.unmodifiableMap(older);
     }
 
     private void identify(BusLink link, NodeId sender) {

@@ -1,18 +1,28 @@
 package io.granary.node.shared;
 
+import io.granary.node.acl.Hmac;
 import io.granary.node.acl.PasswordHash;
 import io.granary.node.acl.User;
 import io.granary.node.acl.Users;
 import io.granary.node.config.Configuration;
 import io.granary.node.network.Login;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The passwords with which nodes prove to each other that they belong to the same cluster: {@code masterauth}, and those of the user
  * {@code masteruser}.
+ *
+ * <p>Backups and ACL LIST show the hash of a password, so a proof needs the password itself. A node has it from {@code masterauth} or
+ * {@code requirepass}. After ACL SETUSER, the nodes have only the hash of the new password. Until {@code masterauth} is changed, too, they
+ * prove that they know both: its value, and that hash.
  */
 final class ClusterKeys {
 
@@ -25,14 +35,29 @@ final class ClusterKeys {
     private final Configuration configuration;
 
     /**
-     * A password of a user.
+     * What a node has to know to prove that it may act as a user.
      *
-     * @param hash its SHA-256, as the ACL keeps it
+     * @param hash the SHA-256 of a password of the user, as the ACL keeps it
+     * @param password this password, or else {@code masterauth}; empty if this node has neither
      * @param former whether the nodes have another password now
      */
-    record Key(String user, String hash, boolean former) {
+    record Key(String user, String hash, String password, boolean former) {
 
-        /** Never shows the hash. */
+        private Key(Login login, boolean former) {
+            this(login.name(), PasswordHash.of(login.password()), login.password(), former);
+        }
+
+        /**
+         * The secret of a {@link Seal}; null if this node lacks the password.
+         *
+         * @param old whether it is for the proof of {@link OlderMembers}
+         */
+        byte @Nullable [] secret(boolean old) {
+            return old ? hash.getBytes(StandardCharsets.US_ASCII)
+                    : password.isEmpty() ? null : Hmac.derivedKey(password, "granary-shared " + hash);
+        }
+
+        /** Never shows the password or the hash. */
         @Override
         public String toString() {
             return user;
@@ -50,20 +75,34 @@ final class ClusterKeys {
         Login login = Login.of(configuration);
         Set<Key> known = new LinkedHashSet<>();
         if (!login.password().isEmpty()) {
-            known.add(new Key(login.name(), PasswordHash.of(login.password()), false));
+            known.add(new Key(login, false));
         }
-        accepted(login.name()).forEach(hash -> known.add(new Key(login.name(), hash, false)));
-        for (Login former : FormerLogins.in(sharing.document().find(SharedKind.SETTING, SharedSettings.PASSWORD))) {
-            // an empty password proves nothing: any host can claim to have none
-            if (!former.password().isEmpty()) {
-                known.add(new Key(former.name(), PasswordHash.of(former.password()), true));
-            }
+        known.addAll(accepted(login.name()));
+        for (Login former : formerLogins()) {
+            known.add(new Key(former, true));
+            hashes(former.name()).forEach(hash -> known.add(new Key(former.name(), hash, former.password(), true)));
         }
         return new ArrayList<>(known);
     }
 
-    /** The hashes of the passwords with which another node can get the document from this node as this user. */
-    List<String> accepted(String name) {
+    private List<Login> formerLogins() {
+        // an empty password proves nothing: any host can claim to have none
+        return FormerLogins.in(sharing.document().find(SharedKind.SETTING, SharedSettings.PASSWORD)).stream()
+                .filter(former -> !former.isEmpty()).toList();
+    }
+
+    /** The keys with which another node can get the document from this node as this user. */
+    List<Key> accepted(String name) {
+        Login login = Login.of(configuration);
+        Map<String, String> byHash = new HashMap<>();
+        Stream.concat(Stream.of(login.password(), configuration.text("requirepass").raw()), formerLogins().stream().map(Login::password))
+                .forEach(password -> byHash.put(PasswordHash.of(password), password));
+        String substitute = login.name().equals(name) ? login.password() : "";
+        return hashes(name).stream().map(hash -> new Key(name, hash, byHash.getOrDefault(hash, substitute), false)).toList();
+    }
+
+    /** The hashes of the passwords of a user, if the user may see the document. */
+    private List<String> hashes(String name) {
         User user = users.find(name);
         if (user == null || !user.rules().enabled() || !users.mayRun(user, COMMAND)) {
             return List.of();

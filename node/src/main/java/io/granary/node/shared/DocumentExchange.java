@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets the document of another node. The bus has no password, so the other node may be a stranger. Its document counts only if it proves
+ * Gets the document of another node. The bus may be open, so the other node may be a stranger. Its document counts only if it proves
  * that it knows the present password. It learns the present password only if it proves that it knows a former one.
  */
 final class DocumentExchange {
@@ -21,12 +21,14 @@ final class DocumentExchange {
     private final NodeConnection peer;
     private final NodeId id;
     private final ClusterKeys keys;
+    private final OlderMembers older;
 
     /** @param id the other node, as the bus names it */
-    DocumentExchange(NodeConnection peer, NodeId id, ClusterKeys keys) {
+    DocumentExchange(NodeConnection peer, NodeId id, ClusterKeys keys, OlderMembers older) {
         this.peer = peer;
         this.id = id;
         this.keys = keys;
+        this.older = older;
     }
 
     /** Merges the document of the other node with that of this node. Returns false if the other node only knows a former password. */
@@ -35,19 +37,24 @@ final class DocumentExchange {
             state.merge(parse(document.bytes()));
             return true;
         }
+        boolean old = older.isOlder(id);
+        if (old && !older.allowOldProof()) {
+            throw new IOException("it has a version before 0.4.0, whose proof of the password counts only during an upgrade; upgrade it");
+        }
         List<Key> known = keys.known();
         for (Key key : known) {
-            byte[] content = ask(key, NOTHING);
+            byte[] content = ask(key, old, NOTHING);
             if (content != null) {
                 SharedDocument theirs = parse(content);
                 if (!key.former()) {
                     state.merge(theirs);
                 }
-                bringPasswords(key, theirs, keys.passwords(state.document()));
+                bringPasswords(key, old, theirs, keys.passwords(state.document()));
                 return !key.former();
             }
         }
-        throw new IOException(known.stream().allMatch(Key::former) ? "this node needs the password of the cluster (masterauth)"
+        throw new IOException(known.stream().allMatch(key -> key.former() || key.password().isEmpty())
+                ? "this node needs the password of the cluster (masterauth)"
                 : "it has not proven that it knows the password of this node (masterauth)");
     }
 
@@ -55,19 +62,23 @@ final class DocumentExchange {
      * Brings the other node the latest passwords if it has older ones. It cannot get them itself, because the other nodes do not accept its
      * passwords any more. It then gets everything else.
      */
-    private void bringPasswords(Key key, SharedDocument theirs, SharedDocument passwords) throws IOException {
-        if (!theirs.merge(passwords).version().equals(theirs.version()) && ask(key, DocumentText.of(passwords)) == null) {
+    private void bringPasswords(Key key, boolean old, SharedDocument theirs, SharedDocument passwords) throws IOException {
+        if (!theirs.merge(passwords).version().equals(theirs.version()) && ask(key, old, DocumentText.of(passwords)) == null) {
             throw new IOException("it has not accepted the new password");
         }
     }
 
-    /** Sends a request and returns the content of its reply; null if the other node does not know the password. */
-    private byte @Nullable [] ask(Key key, byte[] content) throws IOException {
-        byte[] request = Seal.ofRequest(key.hash(), id).close(content);
+    /** Sends a request and returns the content of its reply; null if one of the nodes does not know the password. */
+    private byte @Nullable [] ask(Key key, boolean old, byte[] content) throws IOException {
+        byte[] secret = key.secret(old);
+        if (secret == null) {
+            return null;
+        }
+        byte[] request = Seal.ofRequest(secret, id).close(content);
         Frame answer = peer.ask(RequestEncoder.encode(
                 "CLUSTER".getBytes(StandardCharsets.US_ASCII), "EXCHANGE".getBytes(StandardCharsets.US_ASCII),
                 key.user().getBytes(StandardCharsets.ISO_8859_1), request));
-        return answer instanceof Frame.Bulk sealed ? Seal.ofReply(key.hash(), id, request).open(sealed.bytes()) : null;
+        return answer instanceof Frame.Bulk sealed ? Seal.ofReply(secret, id, request).open(sealed.bytes()) : null;
     }
 
     private static SharedDocument parse(byte[] text) throws IOException {

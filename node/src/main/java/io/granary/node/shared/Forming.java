@@ -52,7 +52,8 @@ final class Forming {
         return now.nodes().stream().anyMatch(node -> node.linked() && !node.id().equals(now.myself().id()));
     }
 
-    private static boolean isComplete(ClusterView now) {
+    /** Whether all slots have owners, and no node is being met. */
+    static boolean isComplete(ClusterView now) {
         return now.nodes().stream().noneMatch(node -> node.is(NodeFlag.HANDSHAKE))
                 && IntStream.range(0, Slot.COUNT).noneMatch(slot -> now.owner(slot) == null);
     }

@@ -1,6 +1,7 @@
 package io.granary.node.shared;
 
 import io.granary.gossip.NodeId;
+import io.granary.node.acl.Hmac;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -8,7 +9,6 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HexFormat;
 import javax.crypto.Cipher;
-import javax.crypto.Mac;
 import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
@@ -23,27 +23,26 @@ import org.jspecify.annotations.Nullable;
  */
 final class Seal {
 
-    private static final String HMAC = "HmacSHA256";
     private static final int SALT_BYTES = 16;
     private static final int PROOF_BYTES = 32;
     private static final int HEAD_BYTES = SALT_BYTES + PROOF_BYTES;
     private static final int BLOCK_BYTES = 16;
 
-    private final byte[] password;
+    private final byte[] secret;
     private final byte[] purpose;
 
-    private Seal(String hash, String purpose) {
-        this.password = hash.getBytes(StandardCharsets.US_ASCII);
+    private Seal(byte[] secret, String purpose) {
+        this.secret = secret;
         this.purpose = purpose.getBytes(StandardCharsets.US_ASCII);
     }
 
     /**
      * The seal of a request.
      *
-     * @param hash the SHA-256 of the password, as the ACL keeps it
+     * @param secret see {@link ClusterKeys.Key#secret}
      */
-    static Seal ofRequest(String hash, NodeId target) {
-        return new Seal(hash, "granary-shared request to " + target.hex());
+    static Seal ofRequest(byte[] secret, NodeId target) {
+        return new Seal(secret, "granary-shared request to " + target.hex());
     }
 
     /**
@@ -51,8 +50,8 @@ final class Seal {
      *
      * @param request the sealed request
      */
-    static Seal ofReply(String hash, NodeId target, byte[] request) {
-        return new Seal(hash, "granary-shared reply of " + target.hex() + " to " + HexFormat.of().formatHex(request, 0, HEAD_BYTES));
+    static Seal ofReply(byte[] secret, NodeId target, byte[] request) {
+        return new Seal(secret, "granary-shared reply of " + target.hex() + " to " + HexFormat.of().formatHex(request, 0, HEAD_BYTES));
     }
 
     byte[] close(byte[] content) {
@@ -80,35 +79,22 @@ final class Seal {
 
     /** The key of one message. */
     private byte[] key(byte[] salt) {
-        return hmac(password, purpose, salt);
+        return Hmac.of(secret, purpose, salt);
     }
 
     private static byte[] proof(byte[] key, byte[] hidden) {
-        return hmac(hmac(key, "prove".getBytes(StandardCharsets.US_ASCII)), hidden);
+        return Hmac.of(Hmac.of(key, "prove".getBytes(StandardCharsets.US_ASCII)), hidden);
     }
 
     /** Encrypts or decrypts. The counter may begin at 0, because each message has another key. */
     private static byte[] encrypted(byte[] key, byte[] content) {
         try {
             Cipher cipher = Cipher.getInstance("AES/CTR/NoPadding");
-            byte[] secret = hmac(key, "encrypt".getBytes(StandardCharsets.US_ASCII));
+            byte[] secret = Hmac.of(key, "encrypt".getBytes(StandardCharsets.US_ASCII));
             cipher.init(Cipher.ENCRYPT_MODE, new SecretKeySpec(secret, "AES"), new IvParameterSpec(new byte[BLOCK_BYTES]));
             return cipher.doFinal(content);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("every Java platform has AES", e);
-        }
-    }
-
-    private static byte[] hmac(byte[] key, byte[]... parts) {
-        try {
-            Mac mac = Mac.getInstance(HMAC);
-            mac.init(new SecretKeySpec(key, HMAC));
-            for (byte[] part : parts) {
-                mac.update(part);
-            }
-            return mac.doFinal();
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java platform has HMAC with SHA-256", e);
         }
     }
 }

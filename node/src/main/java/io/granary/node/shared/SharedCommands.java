@@ -17,6 +17,7 @@ import io.granary.slots.command.Command;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
@@ -30,6 +31,7 @@ final class SharedCommands {
 
     private final Sharing sharing;
     private final ClusterKeys keys;
+    private final OlderMembers older;
     private final Supplier<NodeId> myself;
     private final Runnable lookAround;
     private final Runnable wake;
@@ -40,9 +42,10 @@ final class SharedCommands {
      * @param lookAround notes whether this node has just joined a cluster, before another node sees its document
      * @param wake called when there is something to apply
      */
-    SharedCommands(Sharing sharing, ClusterKeys keys, Supplier<NodeId> myself, Runnable lookAround, Runnable wake) {
+    SharedCommands(Sharing sharing, ClusterKeys keys, OlderMembers older, Supplier<NodeId> myself, Runnable lookAround, Runnable wake) {
         this.sharing = sharing;
         this.keys = keys;
+        this.older = older;
         this.myself = myself;
         this.lookAround = lookAround;
         this.wake = wake;
@@ -76,18 +79,23 @@ final class SharedCommands {
     private void exchange(NodeCall call) {
         byte[] request = call.request().toBytes(3);
         String user = call.request().toText(2);
-        List<String> hashes = isOff(call) ? List.of() : keys.accepted(user);
-        for (String hash : hashes) {
-            byte[] content = Seal.ofRequest(hash, myself.get()).open(request);
+        List<byte[]> secrets = isOff(call) ? List.of() : secrets(user);
+        for (byte[] secret : secrets) {
+            byte[] content = Seal.ofRequest(secret, myself.get()).open(request);
             if (content != null) {
                 lookAround.run();
-                call.reply().bulk(Seal.ofReply(hash, myself.get(), request).close(answer(content)));
+                call.reply().bulk(Seal.ofReply(secret, myself.get(), request).close(answer(content)));
                 return;
             }
         }
         call.session().registry().users().log().add(
                 new AclLog.Event(Reason.AUTH, Context.TOPLEVEL, "cluster|exchange", user), ClientText.of(call.session()), call.nowMs());
         throw Errors.NO_AUTH;
+    }
+
+    private List<byte[]> secrets(String user) {
+        List<Boolean> proofs = older.allowOldProof() ? List.of(false, true) : List.of(false);
+        return keys.accepted(user).stream().flatMap(key -> proofs.stream().map(key::secret)).filter(Objects::nonNull).toList();
     }
 
     /** Adds the passwords of a request. An empty request asks for the document of this node. */

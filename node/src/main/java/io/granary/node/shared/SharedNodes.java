@@ -45,6 +45,7 @@ final class SharedNodes {
     private final Cluster cluster;
     private final NodeConnector connector;
     private final ClusterKeys keys;
+    private final OlderMembers older;
     private final Clock clock;
     private final NodeLog log;
     private final Runnable wake;
@@ -74,12 +75,14 @@ final class SharedNodes {
 
     /** @param wake called when there may be something to do */
     SharedNodes(
-            Sharing sharing, Cluster cluster, NodeConnector connector, ClusterKeys keys, Clock clock, NodeLog log, Runnable wake,
+            Sharing sharing, Cluster cluster, NodeConnector connector, ClusterKeys keys, OlderMembers older,
+            Clock clock, NodeLog log, Runnable wake,
             NodeThreads threads) {
         this.sharing = sharing;
         this.cluster = cluster;
         this.connector = connector;
         this.keys = keys;
+        this.older = older;
         this.clock = clock;
         this.log = log;
         this.wake = wake;
@@ -89,6 +92,7 @@ final class SharedNodes {
 
     /** On the bus thread. */
     private void heard(Map<NodeId, String> latest) {
+        older.check();
         if (!latest.equals(versions)) {
             versions = latest;
             if (latest.values().stream().anyMatch(version -> !version.isEmpty())) {
@@ -162,7 +166,7 @@ final class SharedNodes {
         String failure = null;
         // with a password, the seal of the exchange names the node
         try (NodeConnection peer = connector.openStranger(node, keys.isOpen())) {
-            if (new DocumentExchange(peer, node.id(), keys).run(sharing.state())) {
+            if (new DocumentExchange(peer, node.id(), keys, older).run(sharing.state())) {
                 caughtUpWith.add(node.id());
                 ahead.remove(node.id());
             }

@@ -31,6 +31,7 @@ public final class Sharing {
     private final boolean clustered;
     private final TextSetting parts;
     private final Promise configuredPromise;
+    private final SharedFile file;
     private final SharedState state;
     private final @Nullable StartFailure failure;
     private volatile Runnable beforeChange = () -> { };
@@ -43,7 +44,7 @@ public final class Sharing {
         clustered = configuration.flag("cluster-enabled").value();
         parts = configuration.text("cluster-shared");
         configuredPromise = configuration.promise();
-        SharedFile file = new SharedFile(disk, Objects.requireNonNull(configuration.path("cluster-config-file")));
+        file = new SharedFile(disk, Objects.requireNonNull(configuration.path("cluster-config-file")));
         Content content = new Content(SharedDocument.EMPTY, true);
         SharedDocument changes = SharedDocument.EMPTY;
         StartFailure unreadable = null;
@@ -114,6 +115,10 @@ public final class Sharing {
     /** The value of {@code cluster-promise} with which the node has started. */
     Promise configuredPromise() {
         return configuredPromise;
+    }
+
+    SharedFile file() {
+        return file;
     }
 
     SharedState state() {

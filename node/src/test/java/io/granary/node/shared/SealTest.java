@@ -3,7 +3,7 @@ package io.granary.node.shared;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.gossip.NodeId;
-import io.granary.node.acl.PasswordHash;
+import io.granary.node.acl.Hmac;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
@@ -12,7 +12,7 @@ class SealTest {
 
     private static final NodeId NODE = new NodeId("a".repeat(NodeId.LENGTH));
     private static final NodeId OTHER = new NodeId("b".repeat(NodeId.LENGTH));
-    private static final String PASSWORD = PasswordHash.of("secret");
+    private static final byte[] PASSWORD = Hmac.derivedKey("secret", "test");
     private static final byte[] CONTENT = "users and settings".getBytes(StandardCharsets.US_ASCII);
 
     @Test
@@ -20,7 +20,7 @@ class SealTest {
         byte[] request = Seal.ofRequest(PASSWORD, NODE).close(CONTENT);
         assertThat(Seal.ofRequest(PASSWORD, NODE).open(request)).isEqualTo(CONTENT);
         assertThat(Seal.ofRequest(PASSWORD, OTHER).open(request)).isNull();
-        assertThat(Seal.ofRequest(PasswordHash.of("Secret"), NODE).open(request)).isNull();
+        assertThat(Seal.ofRequest(Hmac.derivedKey("Secret", "test"), NODE).open(request)).isNull();
         assertThat(new String(request, StandardCharsets.ISO_8859_1)).doesNotContain("users");
     }
 

@@ -225,6 +225,8 @@ class SharedMembersTest {
             awaitUsers(cluster.node(1), "new", "default");
             on(cluster.node(1), "new", client -> client.aclSetUser("alice", "on"));
             awaitUsers(cluster.node(0), "new", "alice", "default");
+            on(cluster.node(0), "new", client -> client.configSet("masterauth", "new"));
+            await().atMost(PATIENCE).until(() -> setting(cluster.node(1), "new", "masterauth"), "new"::equals);
         }
     }
 

@@ -3,9 +3,11 @@ package io.granary.node.shared;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.granary.node.acl.PasswordHash;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
 import io.granary.node.kit.JedisClients;
+import io.granary.node.shared.ClusterKeys.Key;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -16,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.exceptions.JedisDataException;
+import redis.clients.jedis.util.SafeEncoder;
 
 /** Hosts that join the bus, which has no password, of a cluster that shares its users and has a password. */
 @Timeout(300)
@@ -87,6 +90,25 @@ class StrangersTest {
             }
             assertThat(on(stranger, "guess", Jedis::aclUsers)).containsExactly("default", "mallory");
         }
+    }
+
+    @Test
+    void theHashOfThePasswordOpensNothing() {
+        String hash = PasswordHash.of(PASSWORD);
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(1, withPassword(PASSWORD))) {
+            EmbeddedNode node = cluster.node(0);
+            Key real = new Key("default", hash, PASSWORD, false);
+            assertThat(exchange(node, real.secret(false))).isEmpty();
+            assertThat(exchange(node, real.secret(true))).startsWith("NOAUTH");
+            assertThat(exchange(node, new Key("default", hash, hash, false).secret(false))).startsWith("NOAUTH");
+            on(node, PASSWORD, client -> client.aclSetUser("default", "resetpass", ">another"));
+            assertThat(exchange(node, real.secret(false))).as("masterauth alone, after it was revoked").startsWith("NOAUTH");
+        }
+    }
+
+    private static String exchange(EmbeddedNode node, byte[] secret) {
+        return refusal(node, client -> client.sendCommand(Protocol.Command.CLUSTER, SafeEncoder.encode("EXCHANGE"),
+                SafeEncoder.encode("default"), Seal.ofRequest(secret, node.id()).close(new byte[0])));
     }
 
     private static boolean hasRefused(EmbeddedNode node, String password) {

@@ -3,6 +3,7 @@ package io.granary.tools.trial;
 import io.granary.node.trial.Machine;
 import io.granary.node.trial.ProcessMachine;
 import io.granary.resp.Frame;
+import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.cluster.Deadline;
@@ -153,7 +154,8 @@ public final class TrialNode {
     }
 
     Connection connect() throws IOException {
-        return Connection.open(address, ASK_TIMEOUT_MS);
+        int name = directives.indexOf("--requirepass");
+        return Connection.open(address, new Access(null, name < 0 ? null : directives.get(name + 1), ASK_TIMEOUT_MS));
     }
 
     @Override
