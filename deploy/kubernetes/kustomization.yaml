@@ -5,6 +5,7 @@ resources:
   - statefulset.yaml
   - services.yaml
   - disruption-budget.yaml
+  - network-policy.yaml
 # The name changes with the content, so that deploy/kubernetes/rollout restarts the pods after a change.
 configMapGenerator:
   - name: granary

@@ -53,6 +53,9 @@ spec:
             # The password of clients and nodes, also for the granary CLI in this container.
             - name: GRANARY_PASSWORD
               valueFrom: {secretKeyRef: {name: granary, key: password}}
+            # cluster-bus-secret. A running cluster gets it in two steps: docs/operating/kubernetes.md, "Protect the bus".
+            - name: GRANARY_BUS_SECRET
+              valueFrom: {secretKeyRef: {name: granary-bus, key: secret, optional: true}}
             # With "on", no acknowledged write is lost, and every read at a primary is current: docs/operating/promises.md.
             - {name: GRANARY_PROMISE, value: ""}
             - name: POD

@@ -64,6 +64,7 @@ final class Kubernetes implements AutoCloseable {
         }
         kubectl("label", "namespace", "default", "pod-security.kubernetes.io/enforce=restricted");
         kubectl("create", "secret", "generic", "granary", "--from-literal=password=" + PASSWORD);
+        kubectl("create", "secret", "generic", "granary-bus", "--from-literal=secret=the-secret-of-this-bus");
         kubelet.start();
     }
 

@@ -10,6 +10,8 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.type.LogicalType;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.LabelSelector;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
@@ -28,13 +30,26 @@ import org.yaml.snakeyaml.Yaml;
  * The objects that {@code kubectl apply -k} sends to Kubernetes. As in Kubernetes, a field that does not exist or has another type is an
  * error.
  */
-record Manifests(List<HasMetadata> objects) {
+record Manifests(List<Object> objects) {
 
-    private static final Map<String, Class<? extends HasMetadata>> KINDS = Map.of(
+    /** The fields of this kind that the manifests use. */
+    record NetworkPolicy(String apiVersion, String kind, ObjectMeta metadata, Spec spec) {
+
+        record Spec(LabelSelector podSelector, List<String> policyTypes, List<Rule> ingress) {}
+
+        record Rule(List<Peer> from, List<Port> ports) {}
+
+        record Peer(LabelSelector podSelector) {}
+
+        record Port(int port) {}
+    }
+
+    private static final Map<String, Class<?>> KINDS = Map.of(
             "v1/ConfigMap", ConfigMap.class,
             "v1/Service", Service.class,
             "apps/v1/StatefulSet", StatefulSet.class,
             "batch/v1/Job", Job.class,
+            "networking.k8s.io/v1/NetworkPolicy", NetworkPolicy.class,
             "policy/v1/PodDisruptionBudget", PodDisruptionBudget.class);
 
     private static final ObjectMapper STRICT = JsonMapper.builder()
@@ -67,11 +82,11 @@ record Manifests(List<HasMetadata> objects) {
     }
 
     static Manifests parse(String yaml) throws IOException {
-        List<HasMetadata> objects = new ArrayList<>();
+        List<Object> objects = new ArrayList<>();
         for (Object document : new Yaml().loadAll(yaml)) {
             JsonNode tree = STRICT.valueToTree(document);
             String kind = tree.path("apiVersion").asText() + "/" + tree.path("kind").asText();
-            Class<? extends HasMetadata> type = KINDS.get(kind);
+            Class<?> type = KINDS.get(kind);
             if (type == null) {
                 throw new IOException("no object of the kind " + kind + " is expected");
             }
@@ -80,7 +95,7 @@ record Manifests(List<HasMetadata> objects) {
         return new Manifests(objects);
     }
 
-    <T extends HasMetadata> List<T> all(Class<T> type) {
+    <T> List<T> all(Class<T> type) {
         return objects.stream().filter(type::isInstance).map(type::cast).toList();
     }
 

@@ -18,6 +18,7 @@ import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.granary.node.config.Configuration;
+import io.granary.tools.kubernetes.Manifests.NetworkPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -87,6 +88,16 @@ class ManifestsTest {
         Stream<String> probed = Stream.of(container.getStartupProbe(), container.getLivenessProbe(), container.getReadinessProbe())
                 .map(Probe::getHttpGet).map(request -> request.getPort().getStrVal());
         assertThat(Stream.concat(targets, probed)).hasSize(7).isSubsetOf(ports);
+    }
+
+    @Test
+    void onlyTheNodesReachTheBus() {
+        NetworkPolicy.Spec policy = manifests.all(NetworkPolicy.class).getFirst().spec();
+        assertThat(policy.podSelector()).isEqualTo(set.getSpec().getSelector());
+        List<NetworkPolicy.Port> others = container.getPorts().stream().filter(port -> !port.getName().equals("bus"))
+                .map(port -> new NetworkPolicy.Port(port.getContainerPort())).toList();
+        assertThat(policy.ingress()).containsExactly(
+                new NetworkPolicy.Rule(List.of(new NetworkPolicy.Peer(policy.podSelector())), null), new NetworkPolicy.Rule(null, others));
     }
 
     @Test
