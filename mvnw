@@ -7,7 +7,8 @@ properties=$root/.mvn/wrapper/maven-wrapper.properties
 
 JAVA25_HOME=$("$root/bin/jdk25") || exit 1
 export JAVA25_HOME
-if [ -z "${JAVA_HOME:-}" ] && ! command -v java >/dev/null 2>&1; then
+# The java that Maven would take may not run: that of macOS only prints an error until a JDK is registered.
+if ! "${JAVA_HOME:+$JAVA_HOME/bin/}java" -version >/dev/null 2>&1; then
     export JAVA_HOME="$JAVA25_HOME"
 fi
 

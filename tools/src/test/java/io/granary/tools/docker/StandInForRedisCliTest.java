@@ -3,6 +3,7 @@ package io.granary.tools.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.embedded.EmbeddedCluster;
+import io.granary.node.embedded.NodePorts;
 import io.granary.slots.tier.Programs;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
@@ -64,13 +65,26 @@ class StandInForRedisCliTest {
 
     /** What the first node's client prints. */
     private String cli(String... words) throws IOException {
+        return new String(process(words).getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    }
+
+    private Process process(String... words) throws IOException {
         List<String> command = new ArrayList<>(List.of(busybox.toString(), "sh", "../docker/redis-cli",
-                "-p", Integer.toString(cluster.node(0).port()), "-a", PASSWORD));
+                "-p", Integer.toString(cluster.node(0).port())));
         command.addAll(List.of(words));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().put("PATH", tools.toString());
-        Process process = builder.start();
-        return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        builder.environment().put("GRANARY_PASSWORD", PASSWORD + "\r\n");
+        return builder.start();
+    }
+
+    @Test
+    void theStatusTellsWhetherANodeHasReplied() throws IOException, InterruptedException {
+        assertThat(process("-a", PASSWORD, "PING").waitFor()).isZero();
+        assertThat(process("NO-SUCH-COMMAND").waitFor()).isZero();
+        assertThat(process("quit").waitFor()).isZero();
+        assertThat(process("CLIENT", "REPLY", "OFF").waitFor()).isEqualTo(1);
+        assertThat(process("-p", Integer.toString(NodePorts.next()), "PING").waitFor()).isEqualTo(1);
     }
 
     @Test
