@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.node.config.DecodedText;
 import io.granary.node.tls.TlsClient;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Caller;
@@ -18,7 +19,7 @@ final class Credentials {
     @Option(names = "--user", paramLabel = "NAME", description = "the user to authenticate as")
     private @Nullable String user;
 
-    @Option(names = {"-a", "--password", "--pass"}, paramLabel = "PASSWORD",
+    @Option(names = {"-a", "--password", "--pass"}, paramLabel = "PASSWORD", parameterConsumer = AnyText.class,
             description = "the password of the nodes (default: the environment variable GRANARY_PASSWORD or REDISCLI_AUTH)")
     private @Nullable String password;
 
@@ -65,9 +66,18 @@ final class Credentials {
     }
 
     Access access(int timeoutMs) {
-        String given = Stream.of(typedPassword, password, System.getenv("GRANARY_PASSWORD"), System.getenv("REDISCLI_AUTH"))
+        String given = Stream.of(typedPassword, password, passwordOfImage(), System.getenv("REDISCLI_AUTH"))
                 .filter(each -> each != null && !each.isEmpty()).findFirst().orElse(null);
+        Usage.require(spec, given == null || !DecodedText.isDamaged(given), DecodedText.reason("the password"));
         return new Access(user, given, tls.client(), timeoutMs, new Caller(Suggestion.of(), false, repeated()));
+    }
+
+    /** GRANARY_PASSWORD as the entry point of the image reads it: without the line ends that a secret from a file has. */
+    private String passwordOfImage() {
+        String variable = System.getenv().getOrDefault("GRANARY_PASSWORD", "");
+        String stripped = variable.replaceFirst("(\r?\n)+\\z", "");
+        Usage.require(spec, variable.isEmpty() || !stripped.isEmpty(), "GRANARY_PASSWORD has only a line end");
+        return stripped;
     }
 
     /** The same options for the next command. It asks for a password that was typed in this one. */

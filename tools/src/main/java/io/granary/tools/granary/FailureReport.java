@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IParameterExceptionHandler;
@@ -36,7 +37,7 @@ final class FailureReport implements IExecutionExceptionHandler, IParameterExcep
     public int handleParseException(ParameterException refusal, String[] words) {
         CommandLine verb = refusal.getCommandLine();
         String problem = refusal.getMessage().lines().map(String::strip).collect(Collectors.joining(" "));
-        Screen screen = new Screen(verb, List.of(words).contains(JSON));
+        Screen screen = new Screen(verb, Stream.of(words).takeWhile(word -> !word.equals(WordOrder.REST)).anyMatch(JSON::equals));
         screen.print(document(problem));
         screen.warn(verb.getColorScheme().errorText("granary: " + problem).toString());
         screen.warn("see " + verb.getCommandSpec().qualifiedName() + " --help" + suggestion(refusal));

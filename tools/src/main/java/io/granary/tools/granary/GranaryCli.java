@@ -1,5 +1,6 @@
 package io.granary.tools.granary;
 
+import io.granary.node.config.DecodedText;
 import io.granary.slots.SlotSet;
 import io.granary.tools.plan.PlanFile;
 import java.util.List;
@@ -7,10 +8,11 @@ import java.util.Objects;
 import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
 import picocli.CommandLine.TypeConversionException;
@@ -62,10 +64,6 @@ public final class GranaryCli {
         (called.isEmpty() ? VERBS : called).forEach(line::addSubcommand);
         addHelp(line.getCommandSpec());
         line.getSubcommands().values().forEach(verb -> addHelp(verb.getCommandSpec()));
-        CommandLine call = line.getSubcommands().get("call");
-        if (call != null) {
-            call.setUnmatchedOptionsArePositionalParams(true);
-        }
         line.setExpandAtFiles(false);
         line.setColorScheme(CommandLine.Help.defaultColorScheme(colours() ? Ansi.ON : Ansi.OFF));
         FailureReport failures = new FailureReport();
@@ -95,6 +93,9 @@ public final class GranaryCli {
                 throw new UnmatchedArgumentException(each.commandSpec().commandLine(), each.unmatched());
             }
         }
+        DecodedText.refusal(words.originalArgs().toArray(String[]::new)).ifPresent(reason -> {
+            throw new ParameterException(words.commandSpec().commandLine(), reason);
+        });
         return new RunLast().execute(words);
     }
 

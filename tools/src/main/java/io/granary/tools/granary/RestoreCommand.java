@@ -73,10 +73,11 @@ final class RestoreCommand implements Callable<Integer> {
             description = "the second to restore from a continuous backup, for example '2026-12-20 22:15:03'")
     private @Nullable Instant time;
 
-    @Option(names = "--match", paramLabel = "PATTERN", description = "only restore keys that match this pattern, for example 'user:*'")
+    @Option(names = "--match", paramLabel = "PATTERN", parameterConsumer = AnyText.class,
+            description = "only restore keys that match this pattern, for example 'user:*'")
     private String pattern = "*";
 
-    @Option(names = "--prefix", paramLabel = "TEXT",
+    @Option(names = "--prefix", paramLabel = "TEXT", parameterConsumer = AnyText.class,
             description = "restore the keys beside the present ones: put this text in front of their names")
     private String prefix = "";
 

@@ -20,7 +20,7 @@ final class SourceLogin {
             description = "the user to authenticate as at this server")
     private @Nullable String user;
 
-    @Option(names = {"--from-pass", "--from-password", "--cluster-from-pass"}, paramLabel = "PASSWORD",
+    @Option(names = {"--from-pass", "--from-password", "--cluster-from-pass"}, paramLabel = "PASSWORD", parameterConsumer = AnyText.class,
             description = "the password of this server (default: the environment variable " + PASSWORD + ")")
     private @Nullable String password;
 

@@ -18,9 +18,9 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 final class WordOrder implements IParameterPreprocessor {
 
+    static final String REST = "--";
     private static final String HOST = "-h";
     private static final String HELP = "--help";
-    private static final String REST = "--";
     private static final String REDIS_CLI = "--cluster";
 
     /** The first word is on top of the stack. */
@@ -28,8 +28,15 @@ final class WordOrder implements IParameterPreprocessor {
     public boolean preprocess(Stack<String> words, CommandSpec granary, ArgSpec argument, Map<String, Object> info) {
         List<String> ordered = new ArrayList<>(words);
         Collections.reverse(ordered);
-        nameHelp(ordered);
         verbFirst(ordered, granary.subcommands());
+        CommandLine verb = ordered.isEmpty() ? null : granary.subcommands().get(ordered.getFirst());
+        if (verb != null && verb.getCommandName().equals("call")) {
+            List<String> arguments = ordered.subList(1, ordered.size());
+            List<String> separated = new CallWords(verb.getCommandSpec(), arguments).separated();
+            arguments.clear();
+            ordered.addAll(separated);
+        }
+        nameHelp(ordered);
         Collections.reverse(ordered);
         words.clear();
         words.addAll(ordered);
@@ -38,11 +45,15 @@ final class WordOrder implements IParameterPreprocessor {
 
     private static void nameHelp(List<String> words) {
         for (int i = 0; i < words.size() && !words.get(i).equals(REST); i++) {
-            boolean alone = i + 1 == words.size() || words.get(i + 1).startsWith("-");
-            if (alone && words.get(i).equals(HOST)) {
+            if (meansHelp(words, i)) {
                 words.set(i, HELP);
             }
         }
+    }
+
+    /** Whether the word at this index is a {@code -h} without a host. */
+    static boolean meansHelp(List<String> words, int at) {
+        return words.get(at).equals(HOST) && (at + 1 == words.size() || words.get(at + 1).startsWith("-"));
     }
 
     private static void verbFirst(List<String> words, Map<String, CommandLine> verbs) {
@@ -51,7 +62,7 @@ final class WordOrder implements IParameterPreprocessor {
             List<String> before = words.subList(0, i);
             if (verb != null && areOptions(before, verb.getCommandSpec())) {
                 Collections.rotate(words.subList(0, i + 1), 1);
-                words.remove(REDIS_CLI);
+                words.subList(0, i + 1).remove(REDIS_CLI);
                 return;
             }
         }
