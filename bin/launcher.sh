@@ -11,11 +11,15 @@ locate() {
     fi
 }
 
+is_current() {
+    [ -f "$dist/lib/built" ] && [ -z "$(find "$home/pom.xml" "$home"/*/pom.xml "$home"/*/src/main "$home"/bin "$home"/tools/src/assembly \
+        -newer "$dist/lib/built" 2>/dev/null | head -n 1)" ]
+}
+
 build_if_needed() {
     if [ ! -f "$dist/lib/built" ]; then
         build "building Granary, which takes a minute the first time"
-    elif [ -n "$(find "$home/pom.xml" "$home"/*/pom.xml "$home"/*/src/main "$home"/bin "$home"/tools/src/assembly \
-            -newer "$dist/lib/built" 2>/dev/null | head -n 1)" ]; then
+    elif ! is_current; then
         build "the sources have changed: building Granary"
     fi
 }
@@ -26,9 +30,13 @@ build() {
     mkdir -p "$home/target"
     lock=$home/target/build.lock
     if ! mkdir "$lock" 2>/dev/null; then
+        # the builder may not have written its ID yet
+        [ -s "$lock/pid" ] || sleep 1
         builder=$(cat "$lock/pid" 2>/dev/null || echo none)
         while [ -d "$lock" ] && kill -0 "$builder" 2>/dev/null; do sleep 0.2; done
-        [ -f "$dist/lib/built" ] && return
+        is_current && return
+        # only a builder that was killed leaves its lock behind
+        [ -d "$lock" ] || { echo "granary: the build of another process failed: see target/build.log" >&2; exit 1; }
         rm -rf "$lock"
         mkdir "$lock" || { echo "granary: cannot build: $lock is in the way" >&2; exit 1; }
     fi
@@ -57,15 +65,22 @@ class_path() {
 # native_libraries: prints the folder with the native libraries of Netty.
 native_libraries() { printf '%s' "$dist/lib/native/META-INF/native"; }
 
+# choose_locale: makes arguments and file names UTF-8, and numbers and messages English. The name of the user's locale proves nothing: ssh
+# passes it on to machines that do not have it. Sets language to an option for the JVM, which on macOS follows the settings of the desktop.
+choose_locale() {
+    chosen=C.UTF-8
+    for candidate in C.UTF-8 en_US.UTF-8 "${LC_ALL:-${LC_CTYPE:-${LANG:-}}}"; do
+        if [ "$({ LC_ALL=$candidate locale charmap; } 2>/dev/null)" = UTF-8 ]; then chosen=$candidate; break; fi
+    done
+    export LC_ALL="$chosen"
+    unset LANGUAGE
+    language=-Duser.language=en
+}
+
 # choose_java NAME: sets java to the runtime in the distribution, or else to a Java 25 of this machine. Sets aot to the option that
 # uses the AOT cache NAME, or creates it in the folder GRANARY_AOT_OUTPUT.
 # A cache only works with the JDK that made it, so the release file of this JDK is stored beside the cache.
 choose_java() {
-    # arguments and file names are UTF-8, even if cron or a service manager sets another locale
-    case ${LC_ALL:-${LC_CTYPE:-${LANG:-}}} in
-        *[Uu][Tt][Ff]*8*) ;;
-        *) LC_ALL=C.UTF-8; export LC_ALL ;;
-    esac
     if [ -x "$dist/runtime/bin/java" ]; then
         java_home=$dist/runtime
     else

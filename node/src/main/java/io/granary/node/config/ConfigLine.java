@@ -31,6 +31,16 @@ public final class ConfigLine {
         return words;
     }
 
+    /** The words of a line, with the name of the directive in lower case; none if the quotes are unbalanced. */
+    public static List<String> directive(String line) {
+        List<String> words = words(line);
+        if (words == null || words.isEmpty()) {
+            return List.of();
+        }
+        words.set(0, Latin1.lower(words.getFirst()));
+        return words;
+    }
+
     /** A part of a text without the blanks and carriage returns around it. */
     static String trimmed(String text, int from, int to) {
         int first = from;

@@ -2,13 +2,13 @@ package io.granary.node.config;
 
 import io.granary.persistence.disk.DiskReason;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,22 +26,36 @@ final class ConfigReader {
             "source", "loadmodule", "sentinel");
 
     private final Configuration configuration;
-    /** Directives with several lines whose default value has already been dropped. */
-    private final Set<String> started = new HashSet<>();
+    private final ConfigInput input;
+    private final Predicate<String> wanted;
+    private final Set<String> assigned = new HashSet<>();
     private int depth;
 
-    ConfigReader(Configuration configuration) {
+    /** @param wanted the names of the directives to read; the reader skips the lines of all others */
+    ConfigReader(Configuration configuration, ConfigInput input, Predicate<String> wanted) {
         this.configuration = configuration;
+        this.input = input;
+        this.wanted = wanted;
     }
 
-    void read(ServerArguments arguments, InputStream standardInput) throws ConfigFileException {
+    /** The names of the settings that have got a value. */
+    Set<String> assigned() {
+        return assigned;
+    }
+
+    void read(ServerArguments arguments) throws ConfigFileException {
+        // a text of its own keeps the numbers of the file's lines
+        ConfigText defaults = new ConfigText();
+        appendVariable(defaults, ConfigInput.LINES_BEFORE);
+        readLines(defaults, 0);
         ConfigText text = new ConfigText();
         if (arguments.file() != null) {
             appendFiles(text, arguments.file());
         }
         if (arguments.standardInput()) {
-            appendStandardInput(text, standardInput);
+            appendStandardInput(text);
         }
+        appendVariable(text, ConfigInput.LINES_AFTER);
         int fileLines = arguments.any() ? text.lines() : 0;
         if (arguments.any()) {
             text.appendOptions(arguments.options());
@@ -49,9 +63,16 @@ final class ConfigReader {
         readLines(text, fileLines);
     }
 
-    private static void appendStandardInput(ConfigText text, InputStream standardInput) throws ConfigFileException {
+    private void appendVariable(ConfigText text, String name) {
+        byte[] lines = input.variable(name);
+        if (lines.length > 0) {
+            text.append(name, lines);
+        }
+    }
+
+    private void appendStandardInput(ConfigText text) throws ConfigFileException {
         try {
-            text.append("the standard input", standardInput.readAllBytes());
+            text.append("the standard input", input.standardInput());
         } catch (IOException failure) {
             throw ConfigFileException.unreadable("-", failure.getMessage());
         }
@@ -73,11 +94,11 @@ final class ConfigReader {
         }
     }
 
-    private static void appendFile(ConfigText text, Path file) throws ConfigFileException {
+    private void appendFile(ConfigText text, Path file) throws ConfigFileException {
         try {
             // A folder can be opened, but contains no text. redis-server treats it like an empty file.
             if (!Files.isDirectory(file)) {
-                text.append(file.toString(), Files.readAllBytes(file));
+                text.append(file.toString(), input.file(file));
             }
         } catch (IOException failure) {
             throw ConfigFileException.unreadable(Latin1.ofUtf8(file.toString()), DiskReason.of(failure));
@@ -102,7 +123,6 @@ final class ConfigReader {
                 number += (int) more.lines().count();
             }
         }
-        configuration.settle();
     }
 
     /** The further lines of the directive that ends before {@code from}, with their line ends. */
@@ -132,6 +152,9 @@ final class ConfigReader {
         Setting setting = configuration.find(name);
         if (setting == null && option) {
             setting = configuration.findLoosely(name);
+        }
+        if (!wanted.test(setting == null ? name : setting.name())) {
+            return;
         }
         try {
             if (setting == null) {
@@ -176,7 +199,7 @@ final class ConfigReader {
             List<String> inside = ConfigLine.words(values.getFirst());
             words = inside == null ? List.of() : inside;
         }
-        boolean first = syntax.linesAddUp() && started.add(setting.name());
+        boolean first = assigned.add(setting.name()) && syntax.linesAddUp();
         configuration.assignFromFile(setting, syntax.parse(words, first ? "" : setting.raw()));
     }
 

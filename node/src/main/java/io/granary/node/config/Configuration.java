@@ -68,11 +68,17 @@ public final class Configuration {
      * @throws ConfigFileException with what to print
      */
     public static Configuration of(ServerArguments arguments, InputStream standardInput) throws ConfigFileException {
+        return of(arguments, new ConfigInput(standardInput, Map.of()));
+    }
+
+    /** The same for a process, which also gets lines from its environment. */
+    public static Configuration of(ServerArguments arguments, ConfigInput input) throws ConfigFileException {
         Configuration configuration = new Configuration();
         if (arguments.file() != null) {
             configuration.file = configuration.directory().resolve(Latin1.toUtf8(arguments.file()));
         }
-        new ConfigReader(configuration).read(arguments, standardInput);
+        new ConfigReader(configuration, input, _ -> true).read(arguments);
+        configuration.settle();
         String contradiction = configuration.contradiction(List.of());
         if (contradiction != null) {
             throw ConfigFileException.contradiction(contradiction);
@@ -366,11 +372,8 @@ public final class Configuration {
         return true;
     }
 
-    /**
-     * Checks what a single line cannot show: values that contradict each other or the limits of the system. Called after each
-     * file.
-     */
-    void settle() throws ConfigFileException {
+    /** Checks what a single line cannot show: values that contradict each other or the limits of the system. */
+    private void settle() throws ConfigFileException {
         checkLogFile();
         boolean clustered = flag("cluster-enabled").value();
         if (clustered && !text("replicaof").isEmpty()) {

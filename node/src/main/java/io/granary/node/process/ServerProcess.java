@@ -1,20 +1,20 @@
 package io.granary.node.process;
 
 import io.granary.node.config.ConfigFileException;
+import io.granary.node.config.ConfigInput;
 import io.granary.node.config.Configuration;
+import io.granary.node.config.DecodedText;
 import io.granary.node.config.ServerArguments;
 import io.granary.node.log.LibraryLogs;
 import io.granary.node.log.NettyLog;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Build;
 import io.granary.node.system.Version;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -49,11 +49,16 @@ public final class ServerProcess {
         if (answered.isPresent()) {
             return answered.getAsInt();
         }
+        Optional<String> damaged = DecodedText.refusal(arguments);
+        if (damaged.isPresent()) {
+            err.println("granary-server: " + damaged.get());
+            return FAILED;
+        }
         NettyLog nettyLog = NettyLog.install();
         ServerArguments read = ServerArguments.of(arguments);
         Configuration configuration;
         try {
-            configuration = Configuration.of(read, standardInput());
+            configuration = Configuration.of(read, new ConfigInput(System.in, System.getenv()));
         } catch (ConfigFileException refused) {
             report(refused, background() ? err : out);
             return FAILED;
@@ -64,12 +69,6 @@ public final class ServerProcess {
             LibraryLogs.silence();
         }
         return run(configuration, log, read.any());
-    }
-
-    /** The launcher has already read the configuration from the standard input, and passes it on in base 64. */
-    private static InputStream standardInput() {
-        String text = System.getenv("GRANARY_STANDARD_INPUT");
-        return text == null ? System.in : new ByteArrayInputStream(Base64.getMimeDecoder().decode(text));
     }
 
     /** Whether the launcher has started the node in the background, and reads its errors until {@link #release}. */

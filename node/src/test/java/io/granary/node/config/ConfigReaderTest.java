@@ -39,6 +39,20 @@ class ConfigReaderTest {
     }
 
     @Test
+    void anIncludedFileMeansTheSameAsItsLines() throws Exception {
+        Path common = Files.writeString(folder.resolve("common.conf"), "cluster-seed-nodes 127.0.0.1:7001");
+        assertThat(read("include " + common, "cluster-enabled yes").matching(List.of("*")))
+                .isEqualTo(read(Files.readString(common), "cluster-enabled yes").matching(List.of("*")));
+    }
+
+    @Test
+    void anExcerptFollowsIncludedFilesAndSkipsOtherLines() throws IOException {
+        Files.writeString(Files.createDirectory(folder.resolve("data")).resolve("ports.conf"), "STANDALONE-PORT\t'6380'\r\n", StandardCharsets.UTF_16);
+        Path file = Files.writeString(folder.resolve("a.conf"), "port none\ndir data\ninclude ports.conf");
+        assertThat(ConfigExcerpt.of(file, name -> name.startsWith("standalone-"))).isEqualTo(Map.of("standalone-port", "6380"));
+    }
+
+    @Test
     void namesAreReadInAnyCaseAndAliasesCount() throws Exception {
         Configuration read = read("# comment", "", "  PORT 7001 ", "Slave-Read-Only no", "hash-max-ziplist-entries 7");
         assertThat(read.number("port").value()).isEqualTo(7001);

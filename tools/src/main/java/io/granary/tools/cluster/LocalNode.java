@@ -1,6 +1,8 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.config.ConfigExcerpt;
 import io.granary.node.config.ConfigLine;
+import io.granary.node.config.FileText;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
@@ -16,7 +18,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -31,7 +33,6 @@ public final class LocalNode {
     private static final int LOG_LINES_TO_SHOW = 5;
     private static final int LOG_BYTES_TO_READ = 64 * 1024;
     private static final int ASK_TIMEOUT_MS = 2000;
-    private static final String HANDS_OVER = "shutdown-on-sigterm failover";
 
     private final Path folder;
     private final Address address;
@@ -158,9 +159,10 @@ public final class LocalNode {
         if (directives.isEmpty() || isNew()) {
             return;
         }
-        List<String> lines = new String(Files.readAllBytes(configuration()), StandardCharsets.UTF_8).lines().map(String::strip).toList();
+        List<List<String>> lines = FileText.of(Files.readAllBytes(configuration())).lines().map(ConfigLine::directive).toList();
         for (String directive : directives) {
-            if (!lines.contains(directive.strip())) {
+            List<String> words = ConfigLine.directive(FileText.of(directive.getBytes(StandardCharsets.UTF_8)));
+            if (words.isEmpty() || !lines.contains(words)) {
                 throw new IOException("node " + address + " exists already, without '" + directive + "': add this line to "
                         + configuration() + " and to the files of the other nodes, and start the nodes again");
             }
@@ -186,8 +188,8 @@ public final class LocalNode {
                 # The one replica of a primary need not wait for others to share its first copy.
                 repl-diskless-sync-delay 0
                 # A primary that is stopped alone has its replica take over first; `granary down` stops all without that.
-                %s
-                """.formatted(address.port(), address.host(), log().getFileName(), HANDS_OVER);
+                shutdown-on-sigterm failover
+                """.formatted(address.port(), address.host(), log().getFileName());
     }
 
     /** Stops the process as SIGTERM does, but without a hand-over, because the node's replicas stop as well. */
@@ -209,13 +211,8 @@ public final class LocalNode {
     }
 
     /** Whether SIGTERM makes the node hand over before it stops, while SIGINT stops it without a hand-over. */
-    private boolean handsOverOnSigterm() throws IOException {
-        if (isNew()) {
-            return false;
-        }
-        List<String> signals = Files.readAllLines(configuration(), StandardCharsets.ISO_8859_1).stream().map(String::strip)
-                .filter(line -> line.toLowerCase(Locale.ROOT).startsWith("shutdown-on-")).toList();
-        return signals.equals(List.of(HANDS_OVER));
+    private boolean handsOverOnSigterm() {
+        return ConfigExcerpt.of(configuration(), name -> name.startsWith("shutdown-on-")).equals(Map.of("shutdown-on-sigterm", "failover"));
     }
 
     private boolean interrupt(ProcessHandle process) throws IOException {

@@ -1,17 +1,20 @@
 package io.granary.tools.cluster;
 
 import io.granary.node.acl.Users;
+import io.granary.node.config.ConfigExcerpt;
+import io.granary.node.config.FileText;
 import io.granary.node.shared.SavedState;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,9 +54,10 @@ public record Lockout(Address node, String refusal, @Nullable String rule, boole
         Path configuration = folder.resolve("granary.conf");
         String begin = refusal.contains(UNKNOWN_COMMAND) ? "rename-command " : "user " + user + " ";
         String rule = line(configuration, begin);
-        String file = line(configuration, "aclfile ");
-        if (rule == null && file != null) {
-            Path users = folder.resolve(file.substring(file.lastIndexOf("aclfile ") + "aclfile ".length()).replace("\"", "").strip());
+        Map<String, String> files = ConfigExcerpt.of(configuration, Set.of("dir", "aclfile")::contains);
+        String file = files.getOrDefault("aclfile", "");
+        if (rule == null && !file.isEmpty()) {
+            Path users = folder.resolve(files.getOrDefault("dir", "")).resolve(file);
             rule = Files.exists(users) ? line(users, begin) : null;
         }
         return rule != null ? rule : line(configuration, "requirepass ");
@@ -61,9 +65,9 @@ public record Lockout(Address node, String refusal, @Nullable String rule, boole
 
     /** {@code granary.conf, line 7: user default off}. */
     private static @Nullable String line(Path file, String begin) throws IOException {
-        List<String> lines = Files.readAllLines(file, StandardCharsets.ISO_8859_1);
+        List<String> lines = FileText.of(Files.readAllBytes(file)).lines().toList();
         for (int i = lines.size() - 1; i >= 0; i--) {
-            String line = lines.get(i).strip();
+            String line = lines.get(i).strip().replaceAll("\\s+", " ");
             if (line.toLowerCase(Locale.ROOT).startsWith(begin.toLowerCase(Locale.ROOT))) {
                 return file + ", line " + (i + 1) + ": " + concealed(line);
             }

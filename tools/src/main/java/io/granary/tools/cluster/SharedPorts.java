@@ -1,17 +1,16 @@
 package io.granary.tools.cluster;
 
+import io.granary.node.config.ConfigExcerpt;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.PrimitiveIterator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -102,10 +101,8 @@ public final class SharedPorts {
     }
 
     /** The arguments with which a node opens the ports; none if its configuration says something about them. */
-    static List<String> arguments(List<Integer> ports, Path configuration) throws IOException {
-        boolean configured = Files.readAllLines(configuration, StandardCharsets.ISO_8859_1).stream()
-                .anyMatch(line -> line.strip().toLowerCase(Locale.ROOT).startsWith("standalone-"));
-        if (configured || ports.isEmpty()) {
+    static List<String> arguments(List<Integer> ports, Path configuration) {
+        if (ports.isEmpty() || !ConfigExcerpt.of(configuration, name -> name.startsWith("standalone-")).isEmpty()) {
             return List.of();
         }
         List<String> words = new ArrayList<>(List.of("--standalone-port"));
