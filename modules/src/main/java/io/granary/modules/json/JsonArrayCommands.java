@@ -55,7 +55,7 @@ public final class JsonArrayCommands {
                 .doc("1.0.0", "O(N) where N is the size of the array.",
                         "Returns the index of the first element that equals a value.")
                 .flags(READONLY)
-                .keys(RO),
+                .keys(RO, ACCESS),
         Command.of("JSON.ARRLEN", "key [path]", JsonArrayCommands::length)
                 .doc("1.0.0", "O(1) for a path to one value, else O(N) where N is the size of the document.",
                         "Returns the lengths of arrays.")

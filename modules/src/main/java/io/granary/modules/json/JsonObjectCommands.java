@@ -1,6 +1,7 @@
 package io.granary.modules.json;
 
 import static io.granary.slots.command.CommandFlag.READONLY;
+import static io.granary.slots.command.KeyFlag.ACCESS;
 import static io.granary.slots.command.KeyFlag.RO;
 
 import io.granary.modules.json.document.Document;
@@ -23,7 +24,7 @@ public final class JsonObjectCommands {
         Command.of("JSON.OBJKEYS", "key [path]", JsonObjectCommands::keys)
                 .doc("1.0.0", "O(N) where N is the size of the object.", "Returns the names of the members of objects.")
                 .flags(READONLY)
-                .keys(RO),
+                .keys(RO, ACCESS),
         Command.of("JSON.OBJLEN", "key [path]", JsonObjectCommands::length)
                 .doc("1.0.0", "O(1) for a path to one value, else O(N) where N is the size of the document.",
                         "Returns the numbers of members of objects.")

@@ -35,7 +35,7 @@ final class CatalogWriter {
         store = call.store();
         key = segment(name);
         length = name.length();
-        hash = call.keyspace().hash(key, 0, length);
+        hash = call.hash(key, 0, length);
     }
 
     private static MemorySegment segment(String text) {
@@ -45,7 +45,7 @@ final class CatalogWriter {
     /** Returns whether the field is new. */
     boolean put(String field, String value) {
         long record = store.find(key, 0, length, hash);
-        if (record == SlotStore.NONE) {
+        if (!call.isPresent(record, ValueType.HASH)) {
             MemorySegment empty = call.scratch(Listpack.EMPTY_BYTES);
             Listpack.writeEmpty(empty, 0);
             record = store.put(
@@ -71,7 +71,7 @@ final class CatalogWriter {
     /** Returns whether the hash had the field. */
     boolean remove(String field) {
         long record = store.find(key, 0, length, hash);
-        if (record == SlotStore.NONE) {
+        if (!call.isPresent(record, ValueType.HASH)) {
             return false;
         }
         MemorySegment name = segment(field);

@@ -67,7 +67,7 @@ public final class IndexCommands {
                 .doc("1.0.0", "O(1)", "Deletes an alias of an index.")
                 .flags(WRITE)
                 .keySpec(NAME),
-        Command.of("FT._LIST", "", SearchAccess.anywhere((SlotCall call) -> replySet(call.reply(), names(call))))
+        Command.of("FT._LIST", "", SearchAccess.anywhere((SlotCall call) -> replySet(call.reply(), names(call, false))))
                 .doc("2.0.0", "O(N) where N is the number of indexes.", "Returns the names of all indexes.")
                 .flags(READONLY, WHOLE_KEYSPACE),
         Command.of("FT.TAGVALS", "index:string field:string", SearchAccess.anywhere(IndexCommands::tagValues))
@@ -139,7 +139,7 @@ public final class IndexCommands {
     private static void delete(SlotCall call, String name) {
         SlotStore store = call.store();
         MemorySegment key = Layouts.nativeCopy(name.getBytes(StandardCharsets.ISO_8859_1));
-        long hash = call.keyspace().hash(key, 0, name.length());
+        long hash = call.hash(key, 0, name.length());
         long record = store.find(key, 0, name.length(), hash);
         if (record != SlotStore.NONE) {
             store.remove(record, hash);
@@ -163,6 +163,7 @@ public final class IndexCommands {
         if (!replaces && indexes.find(alias) != null) {
             throw new CommandException("Alias already exists");
         }
+        requireFormerIndex(call, indexes, alias);
         new CatalogWriter(call).put(Catalog.ALIAS + alias, name);
         call.reply().ok();
     }
@@ -173,8 +174,17 @@ public final class IndexCommands {
         if (indexes == null || !indexes.aliases().containsKey(alias)) {
             throw new CommandException("Alias does not exist");
         }
+        requireFormerIndex(call, indexes, alias);
         new CatalogWriter(call).remove(Catalog.ALIAS + alias);
         call.reply().ok();
+    }
+
+    /** Refuses a user without the rights for the index that an alias leaves. */
+    private static void requireFormerIndex(SlotCall call, Indexes indexes, String alias) {
+        Index former = indexes.find(alias);
+        if (former != null) {
+            SearchAccess.requirePermission(call, former.definition(), false);
+        }
     }
 
     /** Writes a set of texts. */
@@ -184,26 +194,29 @@ public final class IndexCommands {
     }
 
     /** The names of all indexes whose keys lie in one slot of this node. */
-    static List<String> names(SlotCall call) {
+    static List<String> names(SlotCall call, boolean withAliases) {
         Keyspace keyspace = call.keyspace();
         int first = keyspace.numbers().homeSlot(call.database());
         int end = keyspace.numbers().areDistributed(call.database()) ? keyspace.slots() : first + 1;
         List<String> names = new ArrayList<>();
         for (int slot = first; slot < end; slot++) {
             if (keyspace.storeIfPresent(call.database(), slot) != null && !keyspace.hides(call.database(), slot)) {
-                list(call, slot, names);
+                list(call, slot, withAliases, names);
             }
         }
         return names;
     }
 
-    private static void list(SlotCall call, int slot, List<String> names) {
+    private static void list(SlotCall call, int slot, boolean withAliases, List<String> names) {
         StripeLock lock = call.keyspace().lock(slot);
         lock.lock();
         try {
             Indexes indexes = Indexes.of(call.keyspace(), call.keyspace().store(call.database(), slot), call.nowMs());
             if (indexes != null) {
                 indexes.all().forEach(index -> names.add(index.definition().name()));
+                if (withAliases) {
+                    names.addAll(indexes.aliases().keySet());
+                }
             }
         } finally {
             lock.unlock();

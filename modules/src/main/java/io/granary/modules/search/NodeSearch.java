@@ -7,6 +7,7 @@ import io.granary.modules.search.storage.DocumentSet;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.SlotCall;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** The part of a request over all slots of a cluster that concerns the documents of one node. */
@@ -20,6 +21,9 @@ public final class NodeSearch {
 
     /** A request for the time since a client has last used an index. Only nodes send it. */
     public static final String IDLE = "FT._IDLE";
+
+    /** The request for the names and aliases of the indexes of single slots. Nodes of 0.3.0 leave the aliases out. */
+    public static final List<String> ALL_NAMES = List.of("FT._LIST", "WITHALIASES");
 
     /** The beginning of the error of a node whose reply would not fit into the heap of the node that merges it. */
     static final String TOO_LONG = "ERR the reply of a node needs more than ";
@@ -39,7 +43,7 @@ public final class NodeSearch {
     public static void run(SlotCall call, NodeIndexes indexes, SlotSet slots, String statistics) {
         indexes.read(all -> {
             if (call.request().is(0, "FT._LIST")) {
-                IndexCommands.replySet(call.reply(), IndexCommands.names(call));
+                IndexCommands.replySet(call.reply(), IndexCommands.names(call, call.argc() > 1));
                 return true;
             }
             Index index = all.find(SearchText.of(call.request(), 1));

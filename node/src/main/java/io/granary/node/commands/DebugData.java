@@ -57,7 +57,7 @@ final class DebugData {
         lock.lock();
         try {
             SlotStore store = keyspace.store(call.database(), slot);
-            reader.accept(store, store.find(request.bytes(), request.offset(keyArg), request.length(keyArg), call.hash(keyArg)));
+            reader.accept(store, store.find(request.bytes(), request.offset(keyArg), request.length(keyArg)));
         } finally {
             lock.unlock();
         }

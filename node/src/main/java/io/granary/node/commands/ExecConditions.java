@@ -103,7 +103,7 @@ enum ExecConditions {
     private boolean holds(NodeCall call, int keyArg) {
         Keyspace keyspace = call.keyspace();
         SlotStore keys = keyspace.store(call.database(), slot(call, keyArg));
-        long record = call.find(keys, keyArg);
+        long record = keys.find(call.request().bytes(), call.request().offset(keyArg), call.request().length(keyArg));
         boolean exists = record != SlotStore.NONE && !call.hasExpired(keys, record);
         if (!compares) {
             return exists == (this == XX);

@@ -47,6 +47,7 @@ final class AddedCommands {
         Command<NodeCall> command = Objects.requireNonNull(services.table().find(request));
         call.begin(outer.caller(), services.callSettings());
         call.begin(request, database, outer.store().slot(), outer.nowMs());
+        call.checkKeysOf(command);
         try {
             command.body().run(call);
             if (command.is(CommandFlag.WRITE) && call.recording()) {

@@ -161,6 +161,7 @@ final class LockedExecution {
             int database = call.caller().database();
             int its = slot >= 0 ? slot : services.keyspace().numbers().homeSlot(database);
             call.begin(request, database, its, nowMs, command.firstKey(), unit.hash());
+            call.checkKeysOf(command);
             call.writes((command.flagBits() & CommandFlag.WRITE.bit()) != 0);
             if (call.database() >= StandaloneDatabases.FIRST) {
                 requireReplicasThatKnow(command);

@@ -276,6 +276,13 @@ public class NodeCall extends SlotCall {
         return true;
     }
 
+    /** Refuses a request that also uses its keys in another database, unless the user may run it there. */
+    public void requireRightsIn(int database) {
+        if (!permissions.allowIn(database, caller, request())) {
+            throw new CommandException("NOPERM No permissions to access database " + keyspace().numbers().forClients(database));
+        }
+    }
+
     @Override
     public boolean mayReadAllKeys() {
         return permissions.allowWithAllKeys(caller, request());

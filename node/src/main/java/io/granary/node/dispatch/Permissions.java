@@ -88,6 +88,13 @@ final class Permissions {
         return denial;
     }
 
+    /** Whether the user may run the request in another database than the selected one. */
+    boolean allowIn(int database, Caller caller, Request request) {
+        UserRules rules = caller.user().rules();
+        return caller.trusted()
+                || check.denial(rules, table.find(request), request, numbers.forClients(database), databases(caller)) == null;
+    }
+
     /** Whether the user may run the command and read every key besides. */
     boolean allowWithAllKeys(Caller caller, Request request) {
         return caller.trusted()

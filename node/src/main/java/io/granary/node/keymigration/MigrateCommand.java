@@ -10,13 +10,14 @@ import io.granary.slots.command.Errors;
 import io.granary.slots.command.Group;
 import io.granary.slots.command.HeapRoom;
 import io.granary.slots.command.KeyFlag;
+import io.granary.slots.command.KeyOption;
 import io.granary.slots.command.KeySpec;
 import io.granary.slots.command.KeyVisitor;
 import io.granary.slots.keyspace.DatabaseNumbers;
 import io.granary.slots.keyspace.SlotStore;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** MIGRATE: parses the arguments, and blocks the client until the transfer is complete. */
@@ -27,6 +28,7 @@ public final class MigrateCommand {
     private static final int KEY = 3;
     private static final int OPTIONS = 6;
     private static final long DEFAULT_TIMEOUT_MS = 1000;
+    private static final KeyOption KEYS = new KeyOption(List.of("KEYS"), List.of("AUTH"), List.of("AUTH2"));
 
     private final Transfers transfers;
 
@@ -52,32 +54,17 @@ public final class MigrateCommand {
                 .history("6.0.0", "Added the `AUTH2` option."));
     }
 
-    /** Called only for requests that contain the word KEYS anywhere, even as a password. */
     private static int findKeys(Request request, KeyVisitor visitor) {
-        int flags = KeyFlag.RW.bit() | KeyFlag.ACCESS.bit() | KeyFlag.DELETE.bit();
-        int keys = keysOption(request);
-        if (keys < 0) {
-            visitor.visit(KEY, flags);
-            return 1;
-        }
-        if (request.length(KEY) > 0) {
+        int listed = KEYS.first(request, OPTIONS);
+        if (listed > 0 && request.length(KEY) > 0) {
             return -1;
         }
-        for (int i = keys + 1; i < request.count(); i++) {
-            visitor.visit(i, flags);
+        int first = listed > 0 ? listed : KEY;
+        int end = listed > 0 ? request.count() : KEY + 1;
+        for (int i = first; i < end; i++) {
+            visitor.visit(i, KeyFlag.RW.bit() | KeyFlag.ACCESS.bit() | KeyFlag.DELETE.bit());
         }
-        return request.count() - keys - 1;
-    }
-
-    /** The index of the option KEYS, or -1. */
-    private static int keysOption(Request request) {
-        for (int i = OPTIONS; i < request.count(); i++) {
-            if (request.is(i, "KEYS")) {
-                return i;
-            }
-            i += request.is(i, "AUTH2") ? 2 : request.is(i, "AUTH") ? 1 : 0;
-        }
-        return -1;
+        return end - first;
     }
 
     /** The options after the five required arguments. */
@@ -87,8 +74,7 @@ public final class MigrateCommand {
         private boolean replace;
         private @Nullable String user;
         private @Nullable String password;
-        private int firstKey = KEY;
-        private int keysEnd = KEY + 1;
+        private final BitSet keys = new BitSet();
 
         Options(NodeCall call) {
             for (int i = OPTIONS; i < call.argc(); i++) {
@@ -103,20 +89,14 @@ public final class MigrateCommand {
                     user = call.request().toText(++i);
                     password = call.request().toText(++i);
                 } else if (call.is(i, "KEYS")) {
-                    keys(call, i + 1);
                     break;
                 } else {
                     throw Errors.SYNTAX;
                 }
             }
-        }
-
-        private void keys(NodeCall call, int first) {
-            if (call.request().length(KEY) != 0) {
+            if (findKeys(call.request(), (key, _) -> keys.set(key)) < 0) {
                 throw Errors.err("When using MIGRATE KEYS option, the key argument must be set to the empty string");
             }
-            firstKey = first;
-            keysEnd = call.argc();
         }
     }
 
@@ -128,7 +108,7 @@ public final class MigrateCommand {
             throw Errors.err("MIGRATE is not possible inside a transaction here: no slot waits for another server");
         }
         List<byte[]> keys = new ArrayList<>();
-        for (int i = options.firstKey; i < options.keysEnd; i++) {
+        for (int i = options.keys.nextSetBit(0); i >= 0; i = options.keys.nextSetBit(i + 1)) {
             if (call.lookupRead(i) != SlotStore.NONE) {
                 keys.add(HeapRoom.copy(call.request(), i));
             }
@@ -155,9 +135,10 @@ public final class MigrateCommand {
         List<Transfer> others = new ArrayList<>();
         for (SlotStore store : call.keyspace().stores(selected.slot())) {
             if (store.database() != 0 && numbers.areDistributed(store.database())) {
-                List<byte[]> keys = IntStream.range(options.firstKey, options.keysEnd).mapToObj(call.request()::toBytes)
+                List<byte[]> keys = options.keys.stream().mapToObj(call.request()::toBytes)
                         .filter(key -> store.find(key) != SlotStore.NONE).toList();
                 if (!keys.isEmpty()) {
+                    call.requireRightsIn(store.database());
                     others.add(selected.of(store.database(), numbers.forClients(store.database()), keys));
                 }
             }

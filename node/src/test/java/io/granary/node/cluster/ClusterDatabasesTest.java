@@ -169,6 +169,8 @@ class ClusterDatabasesTest {
             assertThat(client.cli("SELECT", "3")).contains("NOPERM");
             client.cli("SET", "k", "v");
             assertThat(client.cli("MOVE", "k", "3")).contains("NOPERM");
+            assertThat(client.cli("CLUSTER", "FLUSHSLOT", slot("k"))).contains("NOPERM");
+            assertThat(client.cli("UNDO", "FLUSHALL")).contains("NOPERM");
             operator.cli("ACL", "DELUSER", "eve");
         }
     }
@@ -190,6 +192,10 @@ class ClusterDatabasesTest {
             assertThat(source.cli("CLUSTER", "COUNTKEYSINSLOT", slot)).isEqualTo("(integer) 2");
             assertThat(target.cli("CLUSTER", "SETSLOT", slot, "IMPORTING", two.node(0).id().hex())).isEqualTo("OK");
             assertThat(source.cli("CLUSTER", "SETSLOT", slot, "MIGRATING", two.node(1).id().hex())).isEqualTo("OK");
+            source.cli("ACL", "SETUSER", "eve", "on", ">pw", "allkeys", "+@all", "db=0");
+            source.cli("AUTH", "eve", "pw");
+            assertThat(source.cli("MIGRATE", host, port, "{06S}only1", "0", "30000")).contains("NOPERM");
+            source.cli("RESET");
             assertThat(source.cli("CLUSTER", "GETKEYSINSLOT", slot, "100").lines()).hasSize(5);
             for (String keys = source.cli("CLUSTER", "GETKEYSINSLOT", slot, "2"); !keys.equals("(empty array)");
                     keys = source.cli("CLUSTER", "GETKEYSINSLOT", slot, "2")) {

@@ -4,6 +4,7 @@ import io.granary.resp.ReplyWriter;
 import io.granary.resp.Request;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
+import java.lang.foreign.MemorySegment;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,7 @@ public abstract class CallArguments {
     private @Nullable SlotStore store;
     private int hashedArgument = NO_ARGUMENT;
     private long hashOfArgument;
+    private @Nullable KeyCheck keyCheck;
 
     CallArguments(Keyspace keyspace, ReplyWriter reply, RandomGenerator random) {
         this.keyspace = keyspace;
@@ -43,6 +45,21 @@ public abstract class CallArguments {
     final void takeHash(int argument, long hash) {
         hashedArgument = argument;
         hashOfArgument = hash;
+    }
+
+    /** In tests, restricts the call that has just begun to the keys that its command declares. Use it for all calls of an instance. */
+    public final void checkKeysOf(Command<?> command) {
+        if (KeyCheck.ON) {
+            keyCheck = keyCheck == null ? new KeyCheck() : keyCheck;
+            keyCheck.begin(command, request);
+        }
+    }
+
+    /** Called for each use of an argument as a key. */
+    final void usesKey(int arg) {
+        if (KeyCheck.ON && keyCheck != null) {
+            keyCheck.requireDeclared(this, arg);
+        }
     }
 
     public final Request request() {
@@ -115,11 +132,20 @@ public abstract class CallArguments {
 
     /** The keyed hash of an argument that is a key. The last result is cached. */
     public final long hash(int arg) {
+        usesKey(arg);
         if (arg != hashedArgument) {
             hashOfArgument = keyspace.hash(request.bytes(), request.offset(arg), request.length(arg));
             hashedArgument = arg;
         }
         return hashOfArgument;
+    }
+
+    /** The keyed hash of a key of this call's slot that is not an argument. The body itself has to check the rights for such a key. */
+    public final long hash(MemorySegment key, long offset, int length) {
+        if (KeyCheck.ON && keyCheck != null) {
+            keyCheck.requireInLockedSlot(this, key, offset, length);
+        }
+        return keyspace.hash(key, offset, length);
     }
 
     final int slot() {

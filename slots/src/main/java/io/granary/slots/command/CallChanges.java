@@ -58,6 +58,7 @@ public abstract class CallChanges extends CallArguments {
      * again.
      */
     public final void alsoChanged(SlotStore keys, int keyArg, @Nullable String event) {
+        usesKey(keyArg);
         keys.changed(request().bytes(), request().offset(keyArg), request().length(keyArg), event);
         if (fields != null && event != null) {
             reportFields(keys, keyArg, event);

@@ -190,8 +190,8 @@ public final class Command<C> {
     }
 
     /**
-     * Sets code that finds the keys. It is necessary if the key specifications cannot describe the keys, or if the flags of the
-     * keys depend on the arguments.
+     * Sets code that finds the keys. It is necessary if keys follow a keyword ({@link KeyOption}), if the key specifications cannot
+     * describe the keys, or if the flags of the keys depend on the arguments.
      */
     public Command<C> keyFinder(KeyFinder finder) {
         return withKeys(keyUses, keysPlaced, finder);
@@ -281,6 +281,9 @@ public final class Command<C> {
     }
 
     private void checkKeys() {
+        if (keySpecs.lacksFinder()) {
+            throw new IllegalArgumentException(name + ": keys that follow a keyword need a key finder");
+        }
         if (keysPlaced) {
             return;
         }

@@ -73,7 +73,7 @@ public abstract class KeyLookup extends CallChanges {
     /** As {@link #lookupRead(int)}, for a key of this call's slot that is not an argument. */
     public final long lookupRead(MemorySegment key, long offset, int length) {
         SlotStore keys = store();
-        long record = unlessExpired(keys, keys.find(key, offset, length, keyspace().hash(key, offset, length)));
+        long record = unlessExpired(keys, keys.find(key, offset, length, hash(key, offset, length)));
         if (record == SlotStore.NONE) {
             keys.miss(key, offset, length);
             return SlotStore.NONE;

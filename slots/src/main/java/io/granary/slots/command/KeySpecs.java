@@ -3,7 +3,6 @@ package io.granary.slots.command;
 import io.granary.resp.Request;
 import io.granary.slots.packed.IntegerText;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** The places of a command's keys: all its key specifications, and the three numbers that old clients and the dispatcher use. */
 public final class KeySpecs {
@@ -15,13 +14,14 @@ public final class KeySpecs {
     private final Range range;
     private final boolean movable;
 
-    /** Whether only the finder knows how a request uses its keys. */
+    /** Whether only the finder knows where the keys of a request are, or how it uses them. */
     private final boolean variable;
 
     KeySpecs(List<KeySpec> list, KeyFinder finder) {
         this.list = List.copyOf(list);
         this.finder = finder;
-        this.variable = finder != null && list.stream().anyMatch(spec -> spec.has(KeyFlag.VARIABLE_FLAGS));
+        this.variable = list.stream().anyMatch(spec -> !(spec.begin() instanceof KeySpec.Index) || spec.has(KeyFlag.INCOMPLETE)
+                || finder != null && spec.has(KeyFlag.VARIABLE_FLAGS));
         boolean single = list.size() == 1 && list.getFirst().plain();
         this.range = single ? range(list.getFirst()) : cover(list);
         this.movable = single ? list.getFirst().has(KeyFlag.INCOMPLETE) : !covers(list);
@@ -46,6 +46,11 @@ public final class KeySpecs {
     /** Whether the three numbers do not describe all keys. */
     boolean movable() {
         return movable;
+    }
+
+    /** Whether keys follow a keyword, but no finder parses the options. Such a specification is only for COMMAND INFO. */
+    boolean lacksFinder() {
+        return finder == null && list.stream().anyMatch(spec -> spec.begin() instanceof KeySpec.Keyword);
     }
 
     /** Whether each request has one key, at the same place and used in the same way. */
@@ -125,13 +130,10 @@ public final class KeySpecs {
         int keys = 0;
         for (int i = 0; i < list.size(); i++) {
             KeySpec spec = list.get(i);
-            int begin = begin(spec.begin(), request);
-            if (begin == 0) {
-                continue;
-            }
+            int begin = ((KeySpec.Index) spec.begin()).position();
             int first = first(spec.find(), begin);
-            int last = begin < 0 ? -1 : last(spec.find(), begin, request);
-            if (begin < 0 || spec.has(KeyFlag.INCOMPLETE) || last < first || last >= request.count()) {
+            int last = last(spec.find(), begin, request);
+            if (last < first || last >= request.count()) {
                 return -1;
             }
             int step = step(spec.find());
@@ -141,52 +143,8 @@ public final class KeySpecs {
                     visitor.visit(key, spec.flags());
                 }
             }
-            keys += walkRepeated(spec, begin, request, visitor);
         }
         return keys;
-    }
-
-    /**
-     * Visits the keys of an option that the request repeats, such as STORE of GEORADIUS. Redis ignores the repetitions when it
-     * looks for keys, but it writes to the last one. So this key has to be routed, and the client needs permission for it.
-     */
-    private static int walkRepeated(KeySpec spec, int before, Request request, @Nullable KeyVisitor visitor) {
-        int keys = 0;
-        if (spec.begin() instanceof KeySpec.Keyword option && spec.find() instanceof KeySpec.Range range && range.last() == 0) {
-            // Continue after the key, because the key itself may be called "store".
-            for (int key = behind(option.keyword(), before + 1, request); key > 0;
-                    key = behind(option.keyword(), key + 1, request)) {
-                keys++;
-                if (visitor != null) {
-                    visitor.visit(key, spec.flags());
-                }
-            }
-        }
-        return keys;
-    }
-
-    /** The argument where the keys begin; 0 if the request has no such keys, or -1 if the place is unknown. */
-    private static int begin(KeySpec.Begin begin, Request request) {
-        return switch (begin) {
-            case KeySpec.Index index -> index.position();
-            case KeySpec.Keyword keyword -> behind(keyword.keyword(), keyword.startFrom(), request);
-            case KeySpec.UnknownBegin _ -> -1;
-        };
-    }
-
-    private static int behind(String keyword, int startFrom, Request request) {
-        boolean forward = startFrom > 0;
-        int step = forward ? 1 : -1;
-        int end = forward ? request.count() - 1 : 1;
-        for (int i = forward ? startFrom : request.count() + startFrom; i != end; i += step) {
-            if (i >= request.count() || i < 1) {
-                return 0;
-            }
-            if (request.is(i, keyword)) {
-                return i + 1;
-            }
-        }
-        return 0;
     }
 
     private static int first(KeySpec.Find find, int begin) {

@@ -4,10 +4,14 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.KeyFlag;
+import io.granary.slots.command.KeyOption;
+import io.granary.slots.command.KeyVisitor;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.sortedset.SortedSetValue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The arguments of a command that searches an area. The checks have the same order as in Redis's geo.c. */
@@ -17,6 +21,7 @@ final class GeoQuery {
     private static final CommandException NO_RADIUS = Errors.err("need numeric radius");
     private static final CommandException NO_WIDTH = Errors.err("need numeric width");
     private static final CommandException NO_HEIGHT = Errors.err("need numeric height");
+    private static final KeyOption STORE = new KeyOption(List.of("STORE", "STOREDIST"), List.of("COUNT"), List.of());
 
     private final SlotCall call;
     private final Form form;
@@ -47,7 +52,7 @@ final class GeoQuery {
     boolean any;
 
     /** The key where the result is stored, or 0. */
-    int storeArg;
+    final int storeArg;
     boolean storesDistance;
 
     /** The arguments that a command accepts. */
@@ -71,6 +76,22 @@ final class GeoQuery {
             this.mayStore = mayStore;
         }
 
+        /** The key where the result is stored, or 0. */
+        int storeArg(Request request) {
+            return this == GEOSEARCHSTORE ? 1 : mayStore ? STORE.last(request, options) : 0;
+        }
+
+        /** Finds the keys of a command with the option STORE. */
+        int keys(Request request, KeyVisitor visitor) {
+            visitor.visit(sourceArg, KeyFlag.RO.bit() | KeyFlag.ACCESS.bit());
+            int target = storeArg(request);
+            if (target == 0) {
+                return 1;
+            }
+            visitor.visit(target, KeyFlag.OW.bit() | KeyFlag.UPDATE.bit());
+            return 2;
+        }
+
         boolean isSearch() {
             return this == GEOSEARCH || this == GEOSEARCHSTORE;
         }
@@ -79,6 +100,7 @@ final class GeoQuery {
     GeoQuery(SlotCall call, Form form) {
         this.call = call;
         this.form = form;
+        storeArg = form.storeArg(call.request());
         source = SortedSetValue.toRead(call, form.sourceArg);
         switch (form) {
             case GEORADIUS, GEORADIUS_RO -> {
@@ -91,8 +113,7 @@ final class GeoQuery {
                     readRadius(3);
                 }
             }
-            case GEOSEARCH -> { }
-            case GEOSEARCHSTORE -> storeArg = 1;
+            case GEOSEARCH, GEOSEARCHSTORE -> { }
         }
         int next = form.options;
         while (next < call.argc()) {
@@ -151,8 +172,7 @@ final class GeoQuery {
                 throw Errors.err("COUNT must be > 0");
             }
             return arg + 2;
-        } else if (form.mayStore && behind >= 1 && (call.is(arg, "STORE") || call.is(arg, "STOREDIST"))) {
-            storeArg = arg + 1;
+        } else if (form.mayStore && behind >= 1 && STORE.isKeyword(call.request(), arg)) {
             storesDistance = call.is(arg, "STOREDIST");
             return arg + 2;
         } else if (form == Form.GEOSEARCHSTORE && call.is(arg, "STOREDIST")) {
@@ -205,9 +225,13 @@ final class GeoQuery {
         return first + 2 * count;
     }
 
-    /** Whether Redis 7.4 does not know the query. Its result is then replicated instead. */
+    /**
+     * Whether a replica may not understand the query. Its result is then replicated instead. Redis 7.4 has no polygons, and Granary 0.3.0
+     * takes the argument after each word STORE for a key.
+     */
     boolean isNew() {
-        return corners != null;
+        return corners != null
+                || form.mayStore && IntStream.range(form.options, call.argc()).filter(i -> STORE.isKeyword(call.request(), i)).count() > 1;
     }
 
     private void check() {

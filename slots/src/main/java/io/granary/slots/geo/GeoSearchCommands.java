@@ -61,6 +61,7 @@ public final class GeoSearchCommands {
                 .keys(RO, ACCESS)
                 .keys(OW, UPDATE)
                 .keys(OW, UPDATE)
+                .keyFinder(Form.GEORADIUS::keys)
                 .history("6.2.0", ANY_ADDED)
                 .history("7.0.0", UPPERCASE_ADDED)
                 .deprecated("6.2.0", "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` argument"),
@@ -79,6 +80,7 @@ public final class GeoSearchCommands {
                 .keys(RO, ACCESS)
                 .keys(OW, UPDATE)
                 .keys(OW, UPDATE)
+                .keyFinder(Form.GEORADIUSBYMEMBER::keys)
                 .history("6.2.0", ANY_ADDED)
                 .history("7.0.0", UPPERCASE_ADDED)
                 .deprecated("6.2.0", "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` and `FROMMEMBER` arguments"),

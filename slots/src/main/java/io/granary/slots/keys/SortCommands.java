@@ -61,16 +61,7 @@ public final class SortCommands {
 
     /** Visits the source, and the key of the last STORE option. */
     private static int keysOfSort(Request request, KeyVisitor visitor) {
-        int target = 0;
-        for (int i = 2; i < request.count(); i++) {
-            if (request.is(i, "LIMIT")) {
-                i += 2;
-            } else if (request.is(i, "GET") || request.is(i, "BY")) {
-                i++;
-            } else if (request.is(i, "STORE") && i + 1 < request.count()) {
-                target = ++i;
-            }
-        }
+        int target = SortQuery.storeArg(request);
         int keys = keyOfSortRo(request, visitor);
         if (target > 0) {
             visitor.visit(target, KeyFlag.bits(OW, UPDATE));

@@ -1,7 +1,9 @@
 package io.granary.slots.keys;
 
+import io.granary.resp.Request;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.KeyOption;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Encoding;
 import io.granary.slots.keyspace.PackedValue;
@@ -28,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 final class SortQuery implements AutoCloseable {
 
     private static final CommandException NOT_NUMBERS = Errors.err("One or more scores can't be converted into double");
+    private static final KeyOption STORE = new KeyOption(List.of("STORE"), List.of("BY", "GET"), List.of("LIMIT"));
+    private static final int OPTIONS = 2;
 
     private final SlotCall call;
     private final List<SortPattern> gets = new ArrayList<>();
@@ -41,12 +45,13 @@ final class SortQuery implements AutoCloseable {
     private long offset;
     private long limit = -1;
     /** The key where the result is stored, or 0. */
-    private int storeArg;
+    private final int storeArg;
 
     SortQuery(SlotCall call, boolean mayStore) {
         this.call = call;
+        storeArg = mayStore ? storeArg(call.request()) : 0;
         try {
-            int next = 2;
+            int next = OPTIONS;
             while (next < call.argc()) {
                 next = readOption(next, mayStore);
             }
@@ -54,6 +59,11 @@ final class SortQuery implements AutoCloseable {
             close();
             throw refusal;
         }
+    }
+
+    /** The key of the last option STORE, or 0. */
+    static int storeArg(Request request) {
+        return STORE.last(request, OPTIONS);
     }
 
     /** Reads an option. Returns the index of the next argument. */
@@ -73,7 +83,6 @@ final class SortQuery implements AutoCloseable {
             return arg + 3;
         }
         if (mayStore && call.is(arg, "STORE") && behind >= 1) {
-            storeArg = arg + 1;
             return arg + 2;
         }
         if (call.is(arg, "BY") && behind >= 1) {

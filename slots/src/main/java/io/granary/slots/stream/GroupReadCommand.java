@@ -34,6 +34,7 @@ public final class GroupReadCommand {
                         + "available otherwise.")
                 .flags(WRITE, BLOCKING)
                 .keys(RO, ACCESS)
+                .keyFinder(ReadOptions::findKeys)
                 .history("8.10.0", "Added the `MAXCOUNT` and `MAXSIZE` options."));
 
     private static final String WHERE = " in XREADGROUP with GROUP option";

@@ -31,6 +31,7 @@ public final class ReadCommand {
                 .doc("5.0.0", "", "Returns the entries of some streams after the given IDs, and waits for one if there is none.")
                 .flags(BLOCKING, READONLY)
                 .keys(RO, ACCESS)
+                .keyFinder(ReadOptions::findKeys)
                 .history("8.10.0", "Added the `MAXCOUNT` and `MAXSIZE` options."));
 
     private static final CommandException NEW_FOR_GROUP = Errors.err("The > ID can be specified only when calling XREADGROUP "

@@ -1,9 +1,14 @@
 package io.granary.slots.stream;
 
+import io.granary.resp.Request;
 import io.granary.slots.command.Arguments;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.KeyFlag;
+import io.granary.slots.command.KeyOption;
+import io.granary.slots.command.KeyVisitor;
 import io.granary.slots.command.SlotCall;
+import java.util.List;
 
 /**
  * The options of XREAD and XREADGROUP.
@@ -29,17 +34,40 @@ record ReadOptions(
     private static final CommandException IDLE_TIME_NOT_AN_INTEGER =
             Errors.err("min-idle-time is not an integer or out of range");
 
+    private static final KeyOption STREAMS =
+            new KeyOption(List.of("STREAMS"), List.of("COUNT", "BLOCK", "CLAIM", "MAXCOUNT", "MAXSIZE"), List.of("GROUP"));
+
+    /** Finds the keys of both commands. */
+    static int findKeys(Request request, KeyVisitor visitor) {
+        int first = firstKey(request);
+        int keys = keys(request, first);
+        for (int key = first; key < first + keys; key++) {
+            visitor.visit(key, KeyFlag.RO.bit() | KeyFlag.ACCESS.bit());
+        }
+        return keys == 0 ? -1 : keys;
+    }
+
+    private static int firstKey(Request request) {
+        int first = STREAMS.first(request, 1);
+        return first < request.count() ? first : 0;
+    }
+
+    private static int keys(Request request, int first) {
+        return first == 0 ? 0 : (request.count() - first) / 2;
+    }
+
     /** @param ofGroup whether the command is XREADGROUP */
     static ReadOptions parse(SlotCall call, boolean ofGroup) {
         int groupArg = 0;
-        int firstKey = 0;
+        int firstKey = firstKey(call.request());
+        int optionsEnd = firstKey == 0 ? call.argc() : firstKey - 1;
         long count = 0;
         long timeoutMs = NONE;
         boolean noAck = false;
         long minIdleMs = NONE;
         long entriesMax = Long.MAX_VALUE;
         long bytesMax = Long.MAX_VALUE;
-        for (int i = 1; i < call.argc() && firstKey == 0; i++) {
+        for (int i = 1; i < optionsEnd; i++) {
             int behind = call.argc() - i - 1;
             if (call.is(i, "BLOCK") && behind > 0) {
                 timeoutMs = timeoutMs(call, ++i);
@@ -52,8 +80,6 @@ record ReadOptions(
                 entriesMax = Arguments.atLeast(1, call.request(), ++i, "MAXCOUNT must be a positive integer");
             } else if (call.is(i, "MAXSIZE") && behind > 0) {
                 bytesMax = Arguments.atLeast(1, call.request(), ++i, "MAXSIZE must be a positive integer");
-            } else if (call.is(i, "STREAMS") && behind > 0) {
-                firstKey = i + 1;
             } else if (call.is(i, "GROUP") && behind > 1) {
                 requireGroup(ofGroup, "GROUP");
                 groupArg = i + 1;
@@ -65,8 +91,8 @@ record ReadOptions(
                 throw Errors.SYNTAX;
             }
         }
-        int rest = call.argc() - firstKey;
-        if (firstKey > 0 && rest % 2 != 0) {
+        int keys = keys(call.request(), firstKey);
+        if (firstKey > 0 && firstKey + 2 * keys != call.argc()) {
             throw Errors.err("Unbalanced '" + (ofGroup ? "xreadgroup" : "xread") + "' list of streams: for each stream key an ID or '"
                     + (ofGroup ? '>' : '$') + "' must be specified.");
         }
@@ -79,7 +105,7 @@ record ReadOptions(
         if (entriesMax < count) {
             throw Errors.err("MAXCOUNT can't be less than COUNT");
         }
-        return new ReadOptions(groupArg, firstKey, rest / 2, count, timeoutMs, noAck, minIdleMs, entriesMax, bytesMax);
+        return new ReadOptions(groupArg, firstKey, keys, count, timeoutMs, noAck, minIdleMs, entriesMax, bytesMax);
     }
 
     private static void requireGroup(boolean ofGroup, String option) {

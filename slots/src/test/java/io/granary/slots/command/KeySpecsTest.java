@@ -2,6 +2,7 @@ package io.granary.slots.command;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.granary.resp.Request;
@@ -78,22 +79,18 @@ class KeySpecsTest {
     }
 
     @Test
-    void keysBehindAWordAreFound() {
-        Command<Object> read = row("XREAD", "[COUNT count] [BLOCK milliseconds] STREAMS <key [key ...] id [id ...]>")
-                .keys(KeyFlag.RO);
-        assertEquals(List.of(4, 5), keys(read, "xread count 1 streams a b 0 0"));
-        assertEquals(List.of(2), keys(read, "xread streams a 0"));
-        Command<Object> radius = row("GEORADIUS", "key longitude latitude radius <M | KM> [STORE destination]")
-                .keys(KeyFlag.RO).keys(KeyFlag.OW);
-        assertEquals(List.of(1, 7), keys(radius, "georadius k 1 2 3 m store d"));
-        assertEquals(List.of(1), keys(radius, "georadius k 1 2 3 m"));
-        assertEquals(List.of(1, 7, 9), keys(radius, "georadius k 1 2 3 m store d store e"));
-        assertEquals(List.of(1, 7), keys(radius, "georadius k 1 2 3 m store store asc"));
-        assertEquals(List.of(1, 7, 9), keys(radius, "georadius k 1 2 3 m store store store store"));
-        Command<Object> migrate = row("MIGRATE", "host port <key | \"\"> db [KEYS key [key ...]]")
-                .keySpec(KeySpec.range(3, 0, 1, KeyFlag.RW))
-                .keySpec(KeySpec.behind("KEYS", -2, -1, KeyFlag.RW));
-        assertEquals(List.of(3, 6, 7), keys(migrate, "migrate h 1 k 0 keys a b"));
+    void keysAfterAKeywordNeedAFinder() {
+        Command<Object> read = row("XREAD", "[COUNT count] STREAMS <key [key ...] id [id ...]>").keys(KeyFlag.RO);
+        assertThrows(IllegalArgumentException.class, () -> Command.row(read, 0, null));
+    }
+
+    @Test
+    void aValueThatIsNamedLikeAKeywordIsNoOption() {
+        KeyOption store = new KeyOption(List.of("STORE", "STOREDIST"), List.of("BY"), List.of("GROUP"));
+        assertEquals(0, store.first(Requests.line("x store by store group store store"), 2));
+        assertEquals(5, store.first(Requests.line("x group by store store k"), 1));
+        assertEquals(4, store.last(Requests.line("x storedist store store k"), 1));
+        assertEquals(2, store.last(Requests.line("x store store asc store"), 1));
     }
 
     @Test

@@ -311,6 +311,7 @@ public final class InProcess implements Conversation {
             slot[0] = found;
         });
         call.begin(request, database, slot[0], nowMs);
+        call.checkKeysOf(command);
         if (slot[0] < 0) {
             command.body().run(call);
             return;

@@ -4,6 +4,7 @@ import io.granary.resp.Request;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
+import io.granary.slots.command.KeyFlag;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.types.ValueKinds;
@@ -60,7 +61,11 @@ final class RefusalCheck {
 
     private long digest() {
         long[] sum = {0};
-        command.keys(call.request(), (argument, _) -> sum[0] = 31 * sum[0] + digest(call.store(), call.find(call.store(), argument)));
+        command.keys(call.request(), (argument, flags) -> {
+            if ((flags & KeyFlag.NOT_KEY.bit()) == 0) {
+                sum[0] = 31 * sum[0] + digest(call.store(), call.find(call.store(), argument));
+            }
+        });
         return sum[0];
     }
 

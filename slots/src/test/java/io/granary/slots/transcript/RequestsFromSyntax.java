@@ -86,6 +86,7 @@ public final class RequestsFromSyntax {
 
     private final Random random;
     private boolean wrongCounts = true;
+    private List<String> names = List.of();
 
     public RequestsFromSyntax(long seed) {
         random = new Random(seed);
@@ -94,6 +95,12 @@ public final class RequestsFromSyntax {
     /** Lets a number such as {@code numkeys} always be that of the arguments after it. With a wrong one, options may count as keys. */
     public RequestsFromSyntax withRightCounts() {
         wrongCounts = false;
+        return this;
+    }
+
+    /** Lets most keys, and many members, groups, consumers and other texts have one of these names. The first names are more frequent. */
+    public RequestsFromSyntax withNames(List<String> preferred) {
+        names = preferred;
         return this;
     }
 
@@ -195,6 +202,10 @@ public final class RequestsFromSyntax {
         }
 
         private String word(Parameter parameter) {
+            if (!names.isEmpty() && (parameter.type() == ParameterType.KEY ? random.nextInt(4) > 0
+                    : parameter.type() == ParameterType.STRING && random.nextBoolean())) {
+                return oneOfTheFirst(names);
+            }
             List<String> named = BY_NAME.get(parameter.name());
             if (named != null) {
                 return oneOfTheFirst(named);

@@ -5,6 +5,7 @@ import io.granary.modules.search.MergedAggregations;
 import io.granary.modules.search.MergedHybrid;
 import io.granary.modules.search.MergedSearch;
 import io.granary.modules.search.MergedSpellCheck;
+import io.granary.modules.search.NodeSearch;
 import io.granary.modules.search.ProfileCommand;
 import io.granary.modules.search.SynonymCommands;
 import io.granary.modules.search.schema.Definition;
@@ -124,7 +125,7 @@ final class ClusterSearch implements ClusterIndexes {
         Request copy = search.request();
         LaterReplies.Work work = switch (command.fullName()) {
             case "ft._list" -> (reply, memory) -> writeSet(reply, texts(search.ask(memory), definitions.names()));
-            case "ft.create" -> definitions.create(copy, rights);
+            case "ft.create" -> withFreeName(search, Definitions.EXISTS, definitions.create(copy, rights));
             case "ft.cursor|read", "ft.cursor|del" -> cursors.answer(copy, arguments, rights);
             case "ft.dictadd" -> dictionaries.add(copy);
             case "ft.dictdel" -> dictionaries.delete(copy);
@@ -201,10 +202,22 @@ final class ClusterSearch implements ClusterIndexes {
                     reply.ok();
                 };
             }
-            case "ft.aliasadd" -> definitions.alias(text(request, 1), text(request, 2), false);
-            case "ft.aliasupdate" -> definitions.alias(text(request, 1), text(request, 2), true);
+            case "ft.aliasadd", "ft.aliasupdate" -> withFreeName(search, Definitions.ALIAS_EXISTS,
+                    definitions.alias(text(request, 1), text(request, 2), command.equals("ft.aliasupdate"), rights));
             case "ft.aliasdel" -> definitions.deleteAlias(text(request, 1));
             default -> throw new IllegalStateException(command);
+        };
+    }
+
+    /** Refuses a new name that an index of one slot already has. The clients of that index would get the documents of another one. */
+    private LaterReplies.Work withFreeName(ClientSearch search, CommandException taken, LaterReplies.Work naming) {
+        String name = text(search.request(), 1);
+        return (reply, memory) -> {
+            if (Definition.hasTag(name) && definitions.find(name) == null
+                    && texts(search.ask(NodeSearch.ALL_NAMES, memory), Set.of()).contains(name)) {
+                throw taken;
+            }
+            naming.write(reply, memory);
         };
     }
 

@@ -22,7 +22,8 @@ final class Definitions {
     /** How long the reply waits for nodes that do not answer. */
     private static final long AGREEMENT_TIMEOUT_MS = 2000;
 
-    private static final CommandException EXISTS = new CommandException("Index already exists");
+    static final CommandException EXISTS = new CommandException("Index already exists");
+    static final CommandException ALIAS_EXISTS = new CommandException("Alias already exists");
 
     private final SharedIndexes shared;
     private final Keyspace keyspace;
@@ -138,12 +139,16 @@ final class Definitions {
         return new Synonyms(shared.present().synonyms().getOrDefault(definition.name(), List.of()));
     }
 
-    LaterReplies.Work alias(String alias, String index, boolean replaces) {
+    LaterReplies.Work alias(String alias, String index, boolean replaces, KeyRights rights) {
         if (!names().contains(index)) {
             throw new CommandException("Unknown index name (or name is an alias itself)");
         }
-        if (!replaces && find(alias) != null) {
-            throw new CommandException("Alias already exists");
+        Definition former = find(alias);
+        if (former != null) {
+            if (!replaces) {
+                throw ALIAS_EXISTS;
+            }
+            require(rights, former, false);
         }
         return (reply, _) -> {
             shared.putAlias(alias, index);

@@ -57,6 +57,26 @@ class ProtectedSearchTest {
     }
 
     @Test
+    void aUserCannotTakeANameFromTheIndexOfAnother() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(1); Connection client = Connection.to(cluster.node(0).port())) {
+            for (String request : List.of("FT.CREATE bank PREFIX 1 bank: SCHEMA t TAG", "FT.ALIASADD live bank",
+                    "FT.CREATE {t}bank PREFIX 1 bank:{t} SCHEMA t TAG", "FT.ALIASADD {t}live {t}bank",
+                    "ACL SETUSER shop on >pw ~shop:* +@search", "AUTH shop pw", "FT.CREATE mine PREFIX 1 shop: SCHEMA t TAG",
+                    "FT.CREATE {t}mine PREFIX 1 shop:{t} SCHEMA t TAG", "FT.ALIASADD {t}free mine", "FT.ALIASUPDATE {t}free mine")) {
+                assertThat(client.cli(request.split(" "))).as(request).isEqualTo("OK");
+            }
+            for (String request : List.of("FT.ALIASUPDATE live mine", "FT.ALIASUPDATE bank mine", "FT.ALIASDEL live",
+                    "FT.ALIASUPDATE {t}live {t}mine", "FT.ALIASDEL {t}live")) {
+                assertThat(client.cli(request.split(" "))).as(request).contains("NOPERM");
+            }
+            for (String request : List.of(
+                    "FT.ALIASUPDATE {t}live mine", "FT.ALIASADD {t}bank mine", "FT.CREATE {t}bank PREFIX 1 shop: SCHEMA t TAG")) {
+                assertThat(client.cli(request.split(" "))).as(request).endsWith("already exists");
+            }
+        }
+    }
+
+    @Test
     void transactionsAndScriptsDoNotWaitForOtherNodes() throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(2); Connection client = Connection.to(cluster.node(0).port())) {
             assertThat(client.ask("FT.CREATE", "books", "SCHEMA", "town", "TAG").text()).isEqualTo("OK");
