@@ -70,6 +70,7 @@ final class AofLoader implements StreamFollower, LoadProgress {
     /** Whether more commands can be appended to the last file. */
     private boolean resumable;
     private long errors;
+    private boolean inBase;
 
     /**
      * @param replication null if the node still has its replication log, and is writing to the last file
@@ -107,11 +108,12 @@ final class AofLoader implements StreamFollower, LoadProgress {
             for (int i = 0; i < parts.size(); i++) {
                 Part part = parts.get(i);
                 long began = clock.nanos();
+                inBase = part.equals(folder.manifest().base());
                 load(part, isLast(parts, i));
                 current = () -> 0;
                 bytesBefore += size(part);
                 log.notice(String.format(Locale.ROOT, "DB loaded from %s file %s: %.3f seconds",
-                        part.equals(folder.manifest().base()) ? "base" : "incr", part.name(), seconds(began)));
+                        inBase ? "base" : "incr", part.name(), seconds(began)));
             }
         } finally {
             loading.end();
@@ -334,5 +336,15 @@ final class AofLoader implements StreamFollower, LoadProgress {
     public void leftOut(String definition) {
         log.warning("Left out '" + definition + "' of the append only file, because this version has no search indexes. "
                 + "The keys are complete.");
+    }
+
+    @Override
+    public boolean readsSnapshot() {
+        return inBase;
+    }
+
+    @Override
+    public void warn(String line) {
+        log.warning(line);
     }
 }

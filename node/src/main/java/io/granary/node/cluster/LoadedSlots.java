@@ -52,7 +52,7 @@ final class LoadedSlots {
                 log.notice("I have keys for unassigned slot " + slot + ". Taking responsibility for it.");
                 unassigned.add(slot);
             } else {
-                log.notice("I have keys for slot " + slot + ", but the slot is assigned to another node. "
+                log.warning("I have keys for slot " + slot + ", but the slot is assigned to another node. "
                         + "Setting it to importing state.");
                 answers.add(cluster.order(new OperatorRequest.SetSlotImporting(slot, owner.id().toString())));
             }

@@ -80,6 +80,9 @@ final class Execution {
     /** For commands inside another one. */
     private final Unit inner = new Unit();
 
+    /** Set while a transaction of a stream runs. */
+    private @Nullable MisplacedWrites ofStream;
+
     Execution(
             DispatchServices services, LoopBuffers buffers, ReplyBatch answers, NodeCall call, Router router,
             Admission admission, Refusals refusals, LoopStatistics statistics, BlockedOnKeys waits) {
@@ -218,6 +221,24 @@ final class Execution {
         }
         lookUp(caller, unit.command());
         return true;
+    }
+
+    /** Runs a unit of a stream, whose locks are held. */
+    void apply(Caller caller, Unit unit, MisplacedWrites misplaced) {
+        long errors = reply.errors();
+        ofStream = unit.isTransaction() ? misplaced : null;
+        try {
+            run(caller, unit);
+        } finally {
+            ofStream = null;
+        }
+        if (hasToRepeat(caller, unit, misplaced, errors)) {
+            run(caller, unit);
+        }
+    }
+
+    private boolean hasToRepeat(Caller caller, Unit unit, MisplacedWrites misplaced, long errorsBefore) {
+        return !hasChanged() && misplaced.makesWay(unit, caller.database(), reply.errors() == errorsBefore ? null : reply.lastError());
     }
 
     /** Runs what a call has left to do without locks. If that fails, the error replaces the reply. */
@@ -481,7 +502,11 @@ final class Execution {
             // The rights may have changed since the command was queued.
             CommandException refusal = admission.permissions().refusalInExec(caller, command, request);
             if (refusal == null) {
+                long errors = reply.errors();
                 runInside(caller, command, request);
+                if (ofStream != null && hasToRepeat(caller, inner, ofStream, errors)) {
+                    runInside(caller, command, request);
+                }
             } else {
                 reply.error(refusal.text());
             }

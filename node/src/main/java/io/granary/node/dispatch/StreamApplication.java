@@ -59,6 +59,7 @@ public final class StreamApplication implements AppliedStream {
     private final RequestDecoder decoder;
     private final UnfinishedRequest unfinished;
     private final StreamFollower follower;
+    private final MisplacedWrites misplaced;
     private final BitSet stripes = new BitSet();
 
     /** The number of bytes of the unfinished unit that are already decoded, from its beginning. */
@@ -84,6 +85,7 @@ public final class StreamApplication implements AppliedStream {
         this.decoder = decoder;
         this.unfinished = unfinished;
         this.follower = follower;
+        this.misplaced = new MisplacedWrites(keyspace, follower);
     }
 
     @Override
@@ -146,7 +148,7 @@ public final class StreamApplication implements AppliedStream {
             return;
         }
         boolean asks = follower.asks(request);
-        boolean news = command == null && (isNews(request) || frees(request) || isLeftOut(request));
+        boolean news = command == null ? isNews(request) || frees(request) || isLeftOut(request) : misplaced.leavesOut(unit);
         if (!asks && !news) {
             requireApplicable(unit);
         }
@@ -332,10 +334,10 @@ public final class StreamApplication implements AppliedStream {
             return;
         }
         long mark = replies.mark();
-        long errors = reply.errors();
-        execution.run(caller, unit);
+        long errors = reply.errors() - misplaced.excusedErrors();
+        execution.apply(caller, unit, misplaced);
         replies.rewind(mark);
-        if (reply.errors() == errors) {
+        if (reply.errors() - misplaced.excusedErrors() == errors) {
             return;
         }
         Command<NodeCall> command = unit.command();

@@ -57,4 +57,12 @@ public interface StreamFollower {
 
     /** Reports that this node has left out the definition of a search index, because it has no such indexes. */
     default void leftOut(String definition) { }
+
+    /** Whether the requests are a snapshot in the form of commands. */
+    default boolean readsSnapshot() {
+        return false;
+    }
+
+    /** Gets a line for the log about a key that an earlier release has misplaced. */
+    default void warn(String line) { }
 }

@@ -141,4 +141,9 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     public void leftOut(String definition) {
         owner.leftOut(definition);
     }
+
+    @Override
+    public void warn(String line) {
+        owner.notice("Warning: " + line);
+    }
 }

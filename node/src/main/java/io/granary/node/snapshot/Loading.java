@@ -7,7 +7,6 @@ import io.granary.node.system.Clock;
 import io.granary.persistence.RdbOrigin.ReplicationPoint;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
-import io.granary.persistence.rdb.ModuleNote;
 import io.granary.persistence.rdb.RdbException;
 import io.granary.slots.SlotSet;
 import java.io.IOException;
@@ -245,16 +244,9 @@ public final class Loading implements ObsoleteFiles.Files {
      */
     public ShadowLoad shadow(boolean keepExpired, LoadNotice taken) {
         notice = taken;
-        ShadowLoad load = new ShadowLoad(services, keepExpired, this::skipped, this::ended);
+        ShadowLoad load = new ShadowLoad(services, keepExpired, log::warning, this::ended);
         current = load;
         return load;
-    }
-
-    /** Redis refuses an RDB with data of a module that it does not have. All keys can be loaded without these data. */
-    private void skipped(ModuleNote note) {
-        if (!note.isEmpty()) {
-            log.warning("The RDB contains " + note + ", which this version does not have. The keys are loaded without it.");
-        }
     }
 
     private void ended(ShadowLoad load, @Nullable LoadedRdb loaded) {

@@ -2,6 +2,7 @@ package io.granary.node.snapshot;
 
 import io.granary.modules.DataTypes;
 import io.granary.persistence.rdb.LimitField;
+import io.granary.persistence.rdb.MisplacedKeys;
 import io.granary.persistence.rdb.ModuleNote;
 import io.granary.persistence.rdb.RdbEntry;
 import io.granary.persistence.rdb.RdbException;
@@ -16,11 +17,13 @@ import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.Shadow;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.packed.NativeBytes;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.ReadableByteChannel;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +43,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
     private final SnapshotServices services;
     private final Keyspace keyspace;
     private final boolean keepExpired;
-    private final Consumer<ModuleNote> skipped;
+    private final Consumer<String> warnings;
     private final BiConsumer<ShadowLoad, LoadedRdb> onEnd;
     private final Shadow shadow;
     private final long startedMs;
@@ -60,14 +63,14 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
     private boolean ended;
 
     /**
-     * @param skipped is told of data of modules that belong to no key, because this node does not load them
+     * @param warnings gets a line for the log if the data are not loaded as they are in the RDB
      * @param onEnd called once: when the data were swapped in, or with null when they are no longer needed
      */
     ShadowLoad(
-            SnapshotServices services, boolean keepExpired, Consumer<ModuleNote> skipped, BiConsumer<ShadowLoad, LoadedRdb> onEnd) {
+            SnapshotServices services, boolean keepExpired, Consumer<String> warnings, BiConsumer<ShadowLoad, LoadedRdb> onEnd) {
         this.services = services;
         this.keepExpired = keepExpired;
-        this.skipped = skipped;
+        this.warnings = warnings;
         this.onEnd = onEnd;
         keyspace = services.keyspace();
         shadow = keyspace.shadow();
@@ -105,6 +108,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
             Filling filling = new Filling(reader, batch);
             reader.read(filling);
             filling.empty();
+            Optional.ofNullable(filling.misplaced.warning()).ifPresent(warnings);
             services.sourceVersion().accumulateAndGet(facts.sourceVersion(), Math::max);
             loaded = new LoadedRdb(
                     keys, expired, facts.replication(), facts.producer(), reader.position(), reader.unread());
@@ -119,6 +123,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
 
         private final RdbReader reader;
         private final KeyBatch batch;
+        private final MisplacedKeys misplaced = new MisplacedKeys();
 
         Filling(RdbReader reader, KeyBatch batch) {
             this.reader = reader;
@@ -141,11 +146,17 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         }
 
         private void add(RdbEntry entry) throws IOException {
+            int database = keyspace.numbers().fromFile(entry.database());
+            int slot = keyspace.numbers().slotOf(database, entry.key().segment(), 0, (int) entry.key().length());
+            SlotStore store = shadow.store(database, slot);
+            store.table().expect(expected[database]);
+            boolean suspect = MisplacedKeys.isSuspect(entry.value().type(), entry.expiryMs());
+            misplaced.next(slot, suspect);
+            if (suspect) {
+                renameIfMisplaced(store, entry.key());
+            }
             var key = entry.key().segment();
             int keyLength = (int) entry.key().length();
-            int database = keyspace.numbers().fromFile(entry.database());
-            SlotStore store = shadow.store(database, keyspace.numbers().slotOf(database, key, 0, keyLength));
-            store.table().expect(expected[database]);
             long hash = keyspace.hash(key, 0, keyLength);
             store(store, hash, entry);
             if (entry.isBlessed()) {
@@ -184,7 +195,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         private void put(
                 SlotStore store, long hash, MemorySegment key, long keyOffset, int keyLength, MemorySegment value, long valueOffset,
                 long valueLength, int kind, int accessClock, long expiryMs) throws RdbException {
-            requireNew(store, key, keyOffset, keyLength, hash);
+            freeName(store, key, keyOffset, keyLength, hash);
             try {
                 store.accessClock(DataTypes.KINDS.insert(
                         store, key, keyOffset, keyLength, hash, value, valueOffset, valueLength, kind, expiryMs), accessClock);
@@ -196,7 +207,7 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
         private void putParts(SlotStore store, long hash, RdbEntry entry) throws IOException {
             MemorySegment key = entry.key().segment();
             int keyLength = (int) entry.key().length();
-            requireNew(store, key, 0, keyLength, hash);
+            freeName(store, key, 0, keyLength, hash);
             try {
                 store.accessClock(ValueIntake.insert(store, key, 0, keyLength, hash, entry.value(), limits, entry.expiryMs()),
                         accessClock(store, entry));
@@ -205,10 +216,47 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
             }
         }
 
-        private void requireNew(SlotStore store, MemorySegment key, long keyOffset, int keyLength, long hash) throws RdbException {
-            if (store.find(key, keyOffset, keyLength, hash) != SlotStore.NONE) {
-                throw new RdbException("this RDB holds a key of database " + keyspace.numbers().forClients(store.database()) + " twice", reader.position());
+        /** Gives a suspect key another name, if the real key is already loaded. */
+        private void renameIfMisplaced(SlotStore store, NativeBytes key) throws RdbException {
+            empty();
+            long first = store.find(key.segment(), 0, (int) key.length());
+            if (first != SlotStore.NONE && !(isSuspect(store, first) && misplaced.isSecondReal())) {
+                MemorySegment name = newName(store, first);
+                key.clear();
+                key.append(name, 0, name.byteSize());
             }
+        }
+
+        /**
+         * Renames an earlier key of the same name. In a cluster it may have any type: up to release 0.3.0, a node has also stored the keys
+         * of a command over several slots in slot 0, if the command came from an append-only file.
+         */
+        private void freeName(SlotStore store, MemorySegment key, long keyOffset, int keyLength, long hash) throws RdbException {
+            long first = store.find(key, keyOffset, keyLength, hash);
+            if (first == SlotStore.NONE) {
+                return;
+            }
+            if (!isSuspect(store, first) && !keyspace.numbers().areDistributed(store.database())) {
+                throw new RdbException(
+                        "this RDB holds a key of database " + keyspace.numbers().forClients(store.database()) + " twice", reader.position());
+            }
+            MemorySegment name = newName(store, first);
+            int length = (int) name.byteSize();
+            long moved = store.move(store, first, name, 0, length, keyspace.hash(name, 0, length), store.expiry(first));
+            store.accessClock(moved, store.accessClock(first));
+            store.remove(first, hash);
+        }
+
+        private static boolean isSuspect(SlotStore store, long record) {
+            return MisplacedKeys.isSuspect(ValueType.of(store.type(record)), store.expiry(record));
+        }
+
+        private MemorySegment newName(SlotStore store, long record) {
+            byte[] name;
+            do {
+                name = misplaced.newName(store.key(record));
+            } while (store.find(name) != SlotStore.NONE);
+            return Layouts.nativeCopy(name).asSlice(0, name.length);
         }
 
         @Override
@@ -230,9 +278,12 @@ public final class ShadowLoad implements LoadProgress, AutoCloseable {
             }
         }
 
+        /** Redis refuses an RDB with data of a module that it does not have. All keys can be loaded without these data. */
         @Override
         public void moduleData(ModuleNote note) {
-            skipped.accept(note);
+            if (!note.isEmpty()) {
+                warnings.accept("The RDB contains " + note + ", which this version does not have. The keys are loaded without it.");
+            }
         }
 
         @Override

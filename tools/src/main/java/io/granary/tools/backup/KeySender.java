@@ -33,6 +33,7 @@ final class KeySender implements RdbVisitor, AutoCloseable {
 
     private final NodeReport[] owners;
     private final KeyChoice choice;
+    private final RepeatedNames names;
     private final LibraryLoader libraries;
     private final Access access;
     private final PresentKeys present;
@@ -50,15 +51,17 @@ final class KeySender implements RdbVisitor, AutoCloseable {
 
     /**
      * @param owners the owner of each slot
+     * @param names has visited the RDB
      * @param refusals gets the keys that a node does not take
      * @param sent called repeatedly with the number of keys written
      */
     KeySender(
-            NodeReport[] owners, KeyChoice choice, LibraryLoader libraries, Access access, PresentKeys present,
+            NodeReport[] owners, KeyChoice choice, RepeatedNames names, LibraryLoader libraries, Access access, PresentKeys present,
             Refusals refusals, MemoryCheck memory, StopSign stop, LongConsumer sent) {
         this.libraries = libraries;
         this.owners = owners;
         this.choice = choice;
+        this.names = names;
         this.access = access;
         this.present = present;
         this.refusals = refusals;
@@ -73,6 +76,7 @@ final class KeySender implements RdbVisitor, AutoCloseable {
         if (stop.isSet()) {
             throw new GivenUp();
         }
+        boolean misplaced = names.isMisplaced(entry);
         byte[] former = entry.key().toArray();
         if (!choice.contains(entry.database(), former)) {
             return;
@@ -81,7 +85,7 @@ final class KeySender implements RdbVisitor, AutoCloseable {
             expired++;
             return;
         }
-        byte[] key = choice.renamed(former);
+        byte[] key = misplaced ? names.newName(choice.renamed(former)) : choice.renamed(former);
         int database = choice.database(entry.database());
         Outbox outbox = outbox(database, key);
         if (outbox == null) {

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
  * Writes RDBs into a cluster. Each key goes to the owner of its slot, even if the slots were distributed differently at the
@@ -44,6 +45,7 @@ public final class Restoration {
     private final LibraryLoader libraries;
     private final Map<Path, Long> read = new ConcurrentHashMap<>();
     private final Refusals refusals = new Refusals();
+    private final Set<String> warnings = new ConcurrentSkipListSet<>();
     private final StopSign stop = new StopSign();
     private volatile long bytesInAll;
 
@@ -135,9 +137,20 @@ public final class Restoration {
     }
 
     private void read(Path file, KeyChoice chosen, PresentKeys others) throws IOException {
+        try (RepeatedNames names = new RepeatedNames()) {
+            read(file, reader -> reader.read(names));
+            send(file, chosen, names, others);
+            String warning = names.warning();
+            if (warning != null) {
+                warnings.add(file.getFileName() + ": " + warning);
+            }
+        }
+    }
+
+    private void send(Path file, KeyChoice chosen, RepeatedNames names, PresentKeys others) throws IOException {
         read(file, reader -> {
             try (KeySender sender = new KeySender(
-                    owners, chosen, libraries, access, others, refusals, memory, stop, sent -> written(file, reader, sent))) {
+                    owners, chosen, names, libraries, access, others, refusals, memory, stop, sent -> written(file, reader, sent))) {
                 reader.read(sender);
                 sender.flush();
                 expired.addAndGet(sender.expired());
@@ -179,9 +192,9 @@ public final class Restoration {
         return refusals.named();
     }
 
-    /** What else the cluster has not taken: texts for people. */
+    /** What else the cluster has not taken as it is in the files: texts for people. */
     public List<String> losses() {
-        return refusals.losses();
+        return Stream.concat(refusals.losses().stream(), warnings.stream()).toList();
     }
 
     /** A text for each standalone server that has got keys, but has no port for its clients. */

@@ -1,0 +1,114 @@
+package io.granary.node.dispatch;
+
+import io.granary.node.routing.Router;
+import io.granary.persistence.rdb.MisplacedKeys;
+import io.granary.resp.Request;
+import io.granary.slots.command.CommandFlag;
+import io.granary.slots.command.Errors;
+import io.granary.slots.command.KeyFlag;
+import io.granary.slots.keyspace.Keyspace;
+import io.granary.slots.keyspace.SlotStore;
+import io.granary.slots.keyspace.ValueType;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a stream of release 0.3.0 continue although its writer had {@linkplain MisplacedKeys misplaced keys}. The result is what the clients
+ * of the writer could read. For one stream.
+ */
+final class MisplacedWrites {
+
+    private static final int WARNINGS_MAX = 100;
+    private static final int SHOWN_BYTES = 128;
+    private static final int CREATING = KeyFlag.bits(KeyFlag.INSERT, KeyFlag.UPDATE);
+
+    private final Keyspace keyspace;
+    private final StreamFollower follower;
+    private int warnings;
+    private long excusedErrors;
+
+    MisplacedWrites(Keyspace keyspace, StreamFollower follower) {
+        this.keyspace = keyspace;
+        this.follower = follower;
+    }
+
+    /**
+     * Whether a request is left out, because it has only written a misplaced key.
+     *
+     * @throws StreamException for any other write to several slots, because it would misplace keys here
+     */
+    boolean leavesOut(Unit unit) throws StreamException {
+        if (unit.slot() >= Router.NO_KEYS || !unit.has(CommandFlag.WRITE)) {
+            return false;
+        }
+        if (!unit.command().name().startsWith("GEORADIUS")) {
+            throw StreamException.inapplicable("'" + unit.command().fullName() + "' has keys of several slots (load such a file without "
+                    + "cluster mode, and run BGREWRITEAOF)");
+        }
+        warn("Left out the result of a GEORADIUS of", unit.request(), 1);
+        return true;
+    }
+
+    /**
+     * Handles a request that has changed nothing here, although it has changed the writer's data. If a misplaced key was alone with its name,
+     * the snapshot has made it visible. The request then proves that the writer's clients had no such key, so this method removes it. The
+     * lock of the slot is held.
+     *
+     * @param error the error of the request, or null
+     * @return whether the request has to run again
+     */
+    boolean makesWay(Unit unit, int database, @Nullable String error) {
+        if (!unit.locksItsSlot() || !unit.has(CommandFlag.WRITE) || !keyspace.numbers().areDistributed(database)) {
+            return false;
+        }
+        Request request = unit.request();
+        if (follower.readsSnapshot() && unit.command().name().equals("ZADD") && Errors.WRONG_TYPE.text().equals(error)) {
+            warn("Left out the sorted set", request, 1);
+            excusedErrors++;
+            return false;
+        }
+        SlotStore store = keyspace.store(database, unit.slot());
+        long before = store.size();
+        unit.command().keys(request, (key, flags) -> {
+            if (needsFreeName(unit, flags, error)) {
+                removeSuspect(store, request, key);
+            }
+        });
+        boolean removed = store.size() < before;
+        excusedErrors += removed && error != null ? 1 : 0;
+        return removed;
+    }
+
+    /** Whether the request could not have changed anything if a key with these flags had been a sorted set. */
+    private static boolean needsFreeName(Unit unit, int flags, @Nullable String error) {
+        return (flags & CREATING) != 0 && switch (unit.command().group()) {
+            case SORTED_SET, GEO, SEARCH -> false;
+            // RESTORE, RENAMENX and COPY. A COPY with options may write to another database.
+            case GENERIC, SERVER -> (flags & KeyFlag.OW.bit()) != 0 && (error != null ? error.startsWith("BUSYKEY")
+                    : unit.request().count() == 3 && !Arrays.equals(unit.request().toBytes(1), unit.request().toBytes(2)));
+            default -> true;
+        };
+    }
+
+    private void removeSuspect(SlotStore store, Request request, int key) {
+        long record = store.find(request.bytes(), request.offset(key), request.length(key));
+        if (record != SlotStore.NONE && MisplacedKeys.isSuspect(ValueType.of(store.type(record)), store.expiry(record))) {
+            store.remove(record, store.hash(record));
+            warn("Removed the sorted set", request, key);
+        }
+    }
+
+    /** How many errors of requests were due to misplaced keys. */
+    long excusedErrors() {
+        return excusedErrors;
+    }
+
+    private void warn(String action, Request request, int key) {
+        if (warnings < WARNINGS_MAX) {
+            warnings++;
+            String name = new String(request.toBytes(key, SHOWN_BYTES), StandardCharsets.ISO_8859_1).replaceAll("[^ -~]", "?");
+            follower.warn(action + " '" + name + "': an earlier release has stored it in the wrong slot, where no client could read it");
+        }
+    }
+}
