@@ -104,13 +104,13 @@ public final class StringCommands {
 
     /** SET only reads the old value with GET or with a comparison. COMMAND GETKEYSANDFLAGS and ACL rules depend on this. */
     private static int keysOfSet(Request request, KeyVisitor visitor) {
-        int flags = KeyFlag.bits(KeyFlag.OW, KeyFlag.UPDATE);
+        int flags = KeyFlag.OW.bit() | KeyFlag.UPDATE.bit();
         for (int i = 3; i < request.count(); i++) {
             if (request.is(i, "GET")) {
-                flags = KeyFlag.bits(KeyFlag.RW, KeyFlag.ACCESS, KeyFlag.UPDATE);
+                flags = KeyFlag.RW.bit() | KeyFlag.ACCESS.bit() | KeyFlag.UPDATE.bit();
                 break;
             } else if (StringCondition.at(request, i) != null) {
-                flags = KeyFlag.bits(KeyFlag.RW, KeyFlag.UPDATE);
+                flags = KeyFlag.RW.bit() | KeyFlag.UPDATE.bit();
             }
         }
         visitor.visit(1, flags);
