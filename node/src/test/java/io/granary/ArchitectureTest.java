@@ -12,6 +12,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
@@ -27,6 +28,7 @@ import io.granary.modules.DataCommands;
 import io.granary.modules.DataTypes;
 import io.granary.modules.LoadPartsCommand;
 import io.granary.node.Node;
+import io.granary.node.fault.NodeThreads;
 import io.granary.persistence.disk.Disk;
 import io.granary.resp.Request;
 import io.granary.slots.Slot;
@@ -40,7 +42,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.Timer;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -67,7 +74,7 @@ class ArchitectureTest {
 
     /** The allowed types of static fields. Their values cannot change. */
     private static final Set<String> UNCHANGEABLE = Set.of(
-            "java.lang.String", "java.util.List", "java.util.Set", "java.util.Map", "java.util.Optional",
+            "java.lang.String", "java.lang.Integer", "java.util.List", "java.util.Set", "java.util.Map", "java.util.Optional",
             "java.util.OptionalInt", "java.util.OptionalLong", "java.util.Comparator", "java.util.function.Function",
             "java.util.function.Predicate", "java.util.regex.Pattern", "java.nio.charset.Charset", "java.nio.ByteOrder",
             "java.nio.file.Path", "java.time.Duration", "java.time.Instant", "java.time.ZoneId",
@@ -206,6 +213,39 @@ class ArchitectureTest {
         check(noClasses().that().resideInAnyPackage(BELOW_NODE)
                 .and().doNotHaveSimpleName("StripeLock").and().doNotHaveSimpleName("SpinLock")
                 .should().dependOnClassesThat().belongToAnyOf(Thread.class));
+    }
+
+    /** {@code NodeThreads} gives each thread a handler for its faults. The other classes here finish threads for it. */
+    @Test
+    void oneClassMakesTheThreadsOfANode() {
+        check(noClasses().that().resideInAPackage("io.granary.node..")
+                .and().haveNameNotMatching(".*\\.(NodeThreads(\\$\\d)?|ThreadPriority|ClientThreads?)")
+                .should().accessTargetWhere(describe("makes or borrows a thread", ArchitectureTest::makesThread)));
+    }
+
+    private static boolean makesThread(JavaAccess<?> access) {
+        JavaClass type = access.getTargetOwner();
+        String method = access.getName();
+        if (method.equals("<init>")) {
+            return type.isAssignableTo(Thread.class) || type.isEquivalentTo(Timer.class)
+                    || type.isAssignableTo(ThreadFactory.class) && !type.getSimpleName().equals("ClientThreads")
+                    || type.isAssignableTo(Executor.class) && type.getPackageName().startsWith("java.");
+        }
+        return type.isEquivalentTo(Executors.class) || type.isEquivalentTo(ForkJoinPool.class)
+                || type.isEquivalentTo(Thread.class) && Set.of("ofPlatform", "ofVirtual", "startVirtualThread").contains(method)
+                || type.isAssignableTo(CompletionStage.class) && method.endsWith("Async")
+                        && !access.getTarget().getFullName().contains(Executor.class.getName());
+    }
+
+    /** A future keeps the exception of its task. The classes here read the future, or give it a task that reports or cannot fail. */
+    @Test
+    void noFutureHidesAFault() {
+        check(noClasses().that().resideInAPackage("io.granary.node..")
+                .and().haveNameNotMatching(".*\\.(ClusterBus|EventLoops|GossipDriver|Replication|SeedSurvey|SetSlotCommand)")
+                .should().accessTargetWhere(describe("runs a task in a future", access ->
+                        access.getTargetOwner().isAssignableTo(ExecutorService.class) && access.getName().matches("submit|invokeA..")
+                        || access.getTargetOwner().isAssignableTo(CompletionStage.class)
+                                && access.getName().matches("then.*|when.*|handle|exceptionally.*|.*Async"))));
     }
 
     @Test

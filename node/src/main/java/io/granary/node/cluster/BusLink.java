@@ -3,6 +3,7 @@ package io.granary.node.cluster;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.wire.MessageFrame;
 import io.granary.gossip.wire.MessagePiece;
+import io.granary.node.system.Uncaught;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -248,6 +249,7 @@ final class BusLink extends ChannelInboundHandlerAdapter implements FrameReader.
     @Override
     @SuppressWarnings("deprecation") // a broken link is an event of the machine, not an exception
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        Uncaught.reportIfBug(cause);
         context.close();
     }
 }
