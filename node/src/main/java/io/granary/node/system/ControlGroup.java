@@ -21,6 +21,8 @@ public record ControlGroup(Path folder) {
 
     private static final Set<String> OF_PROCESSES = Set.of("anon", "total_rss");
     private static final Set<String> OF_KERNEL = Set.of("sock", "pagetables");
+    /** The files of a tmpfs. The system counts them as cache, but cannot drop them. Version 1 has both names. */
+    private static final Set<String> OF_FILES = Set.of("shmem", "total_shmem");
 
     /** Null if the memory has no limit, or if the process is not that of {@code granary-server}. */
     public static @Nullable ControlGroup ofThisProcess() {
@@ -41,23 +43,26 @@ public record ControlGroup(Path folder) {
 
     /**
      * The memory that the system cannot take from the group. The cache of files does not count. Other processes of the group do, and so do
-     * the buffers of sockets in version 2.
+     * the files of a tmpfs, and the buffers of sockets in version 2.
      *
      * @param residentBytes the size of this process, which includes its code
      */
     public long usedBytes(long residentBytes) {
         long processes = residentBytes;
         long kernel = 0;
+        long files = 0;
         for (String line : lines("memory.stat")) {
             int blank = line.indexOf(' ');
             String name = line.substring(0, Math.max(0, blank));
             if (OF_PROCESSES.contains(name)) {
                 processes = Math.max(processes, Long.parseLong(line.substring(blank + 1)));
+            } else if (OF_FILES.contains(name)) {
+                files = Math.max(files, Long.parseLong(line.substring(blank + 1)));
             } else if (OF_KERNEL.contains(name)) {
                 kernel += Long.parseLong(line.substring(blank + 1));
             }
         }
-        return processes + kernel;
+        return processes + kernel + files;
     }
 
     /** Empty if the group has no such file, or if the process can open no more files. */

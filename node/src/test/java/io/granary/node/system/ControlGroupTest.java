@@ -32,6 +32,14 @@ class ControlGroupTest {
     }
 
     @Test
+    void theFilesOfATmpfsCountOnce() throws IOException {
+        Files.writeString(folder.resolve("memory.stat"), "anon 500\nfile 9000\nshmem 4000\nshmem_thp 2000\n");
+        assertThat(new ControlGroup(folder).usedBytes(100)).isEqualTo(4500);
+        Files.writeString(folder.resolve("memory.stat"), "shmem 3000\ntotal_rss 500\ntotal_shmem 4000\n");
+        assertThat(new ControlGroup(folder).usedBytes(100)).isEqualTo(4500);
+    }
+
+    @Test
     void theFirstVersionHasOtherNames() throws IOException {
         Files.writeString(folder.resolve("memory.limit_in_bytes"), "2000\n");
         Files.writeString(folder.resolve("memory.stat"), "cache 9000\nrss 300\ntotal_cache 9000\ntotal_rss 500\n");
