@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 
-/** Programs that were written for release 0.1.0 still compile, link and run, because all public methods still exist. */
+/** Programs that were written for a release still compile, link and run, because all public methods still exist. */
 final class ReleasedProgramTest {
 
     @Test
@@ -82,7 +82,12 @@ final class ReleasedProgramTest {
                 program.findVirtual(node, "id", methodType(NodeId.class)),
                 program.findVirtual(node, "view", methodType(ClusterView.class)),
                 program.findVirtual(node, "start", methodType(void.class)),
-                program.findVirtual(node, "stop", methodType(void.class)));
+                program.findVirtual(node, "stop", methodType(void.class)),
+                program.findStatic(cluster, "start", methodType(cluster, ClusterPlan.class)),
+                program.findStatic(cluster, "unformed", methodType(cluster, ClusterPlan.class)),
+                program.findVirtual(node, "isInSync", methodType(boolean.class)),
+                program.findVirtual(node, "pause", methodType(void.class)),
+                program.findVirtual(node, "resume", methodType(void.class)));
         assertThat(methods).filteredOn(MethodHandle::isVarargsCollector).hasSize(3);
         assertThat(AutoCloseable.class).isAssignableFrom(cluster);
     }

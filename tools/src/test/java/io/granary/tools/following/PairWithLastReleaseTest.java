@@ -1,17 +1,18 @@
 package io.granary.tools.following;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.kit.GenerousWaits;
 import io.granary.slots.Slot;
+import io.granary.slots.tier.Programs;
 import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
 import io.granary.tools.trial.Program;
 import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node of 0.2.0 knows no site epoch, so it would accept writes after a take-over. */
+/** The two sites of a pair may run different versions, if both know pairs. */
 @Tag("system")
 @ExtendWith(GenerousWaits.class)
 class PairWithLastReleaseTest {
@@ -32,21 +33,48 @@ class PairWithLastReleaseTest {
                 List.of("--cluster-enabled", "yes", "--cluster-shared", "users functions settings"));
     }
 
+    private static void start(List<TrialNode> sites) throws IOException {
+        for (TrialNode node : sites) {
+            OldServer.start(node);
+            node.ask("CLUSTER", "ADDSLOTSRANGE", 0, Slot.COUNT - 1);
+        }
+        sites.forEach(node -> await().until(() -> node.ask("CLUSTER", "INFO").contains("cluster_state:ok")));
+    }
+
     @Test
-    void aClusterOfTheLastReleaseBecomesNeitherSite() throws IOException {
-        TrialNode released = node(TestLauncher.ofLastRelease(Files.createDirectory(folder.resolve("old"))), "released");
-        TrialNode present = node(TestLauncher.writeTo(Files.createDirectory(folder.resolve("new"))), "present");
+    void aClusterOfTheLastReleaseIsEitherSite() throws IOException {
+        TrialNode released = node(TestLauncher.ofLastRelease(folder), "released");
+        TrialNode present = node(TestLauncher.writeTo(folder), "present");
         List<TrialNode> both = List.of(released, present);
         try {
-            for (TrialNode node : both) {
-                OldServer.start(node);
-                node.ask("CLUSTER", "ADDSLOTSRANGE", 0, Slot.COUNT - 1);
-                await().until(() -> node.ask("CLUSTER", "INFO").contains("cluster_state:ok"));
-            }
-            for (List<TrialNode> sites : List.of(both, both.reversed())) {
-                Run run = Run.expecting(1, "follow", sites.getFirst().address().toString(), sites.getLast().address().toString(), "--standby");
-                assertThat(run.err()).contains(released.address() + " cannot belong to a pair");
-            }
+            start(both);
+            assertThat(released.ask("INCR", "count")).isEqualTo("1");
+            Run.expecting(0, "follow", released.address().toString(), present.address().toString(), "--standby");
+
+            Run.expecting(0, "take-over", present.address().toString(), "--yes");
+            assertThat(present.ask("INCR", "count")).isEqualTo("2");
+            await().ignoreExceptionsInstanceOf(IOException.class).until(() -> released.ask("GET", "count").equals("2"));
+            assertThatThrownBy(() -> released.ask("INCR", "count")).hasMessageContaining("READONLY");
+
+            Run.expecting(0, "take-over", released.address().toString(), "--yes");
+            assertThat(released.ask("INCR", "count")).isEqualTo("3");
+        } finally {
+            both.forEach(TrialNode::kill);
+        }
+    }
+
+    /** Like Granary before 0.3.0, Redis knows no site epoch. So it would accept writes after a take-over. */
+    @Test
+    void aServerThatKnowsNoPairsBecomesNoSite() throws IOException {
+        TrialNode redis = new TrialNode(new Program("Redis", List.of(Programs.find("redis-server").toString())), NodePorts.next(),
+                folder.resolve("redis"), List.of("--cluster-enabled", "yes"));
+        TrialNode present = node(TestLauncher.writeTo(folder), "present");
+        List<TrialNode> both = List.of(redis, present);
+        try {
+            start(both);
+            assertThatThrownBy(() -> present.ask("CLUSTER", "FOLLOW", "PAIR", redis.address().host(), redis.address().port(),
+                    "STANDBY", present.address().host(), present.address().port()))
+                    .hasMessageContaining(redis.address() + " cannot belong to a pair");
             assertThat(both).allSatisfy(node -> assertThat(node.ask("SET", "key", "value")).isEqualTo("OK"));
         } finally {
             both.forEach(TrialNode::kill);

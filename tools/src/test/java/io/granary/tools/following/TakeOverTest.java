@@ -249,7 +249,7 @@ class TakeOverTest {
         }
     }
 
-    /** The runner needs the consent of another owner of slots, and a node of 0.2 knows only the request without the name of the runner. */
+    /** The runner needs the consent of another owner of slots. */
     @Test
     void aRunnerTakesOverWithANodeOfTheLastRelease() throws IOException {
         TrialNode released = clusterNode(TestLauncher.ofLastRelease(Files.createDirectory(folder.resolve("last"))), "released");

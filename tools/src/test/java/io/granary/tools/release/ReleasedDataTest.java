@@ -7,24 +7,29 @@ import io.granary.gossip.ClusterView;
 import io.granary.gossip.NodeId;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
+import io.granary.node.simulation.Simulated;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.Survey;
 import io.granary.tools.granary.Run;
+import io.granary.tools.trial.SimulatedMachine;
+import io.granary.tools.trial.TrialNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files of release 0.1.0 open, and no key, value or expiry is missing. */
+/** Files of releases open, and no key, value or expiry is missing. */
 final class ReleasedDataTest {
 
     private static final Path FILES = Path.of("src/test/resources/release-0.1.0");
+    private static final Path PAIR = Path.of("src/test/resources/release-0.3.0");
     private static final NodeId PRIMARY = new NodeId("0af399d338f21171d5fc3fbc720b7f68d3186a34");
     private static final NodeId REPLICA = new NodeId("732bdea20d015f8f5d360bb784989d9a508334eb");
     private static final long EPOCH = 3;
@@ -85,6 +90,52 @@ final class ReleasedDataTest {
         try (EmbeddedCluster node = start("--cluster-enabled", "no")) {
             ReleasedKeys.assertIntact(Address.parse(node.node(0).address()), 3);
         }
+    }
+
+    /** The files name the ports of all nodes, and these are always free in the simulator. */
+    @Simulated
+    void aPairOfSitesWithThePromiseOpensItsFolders() throws IOException {
+        TrialNode primary = ofPair("primary", 14811);
+        TrialNode replica = ofPair("replica", 14812);
+        TrialNode standby = ofPair("standby", 14813);
+        List<TrialNode> nodes = List.of(primary, replica, standby);
+        ConditionFactory soon = await().atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class);
+        try {
+            for (TrialNode node : nodes) {
+                node.start();
+            }
+            // either node of the shard may lead after the restart
+            soon.until(() -> leader(primary, replica).ask("DEL", "absent").equals("0"));
+            for (TrialNode node : nodes) {
+                soon.until(() -> node.ask("ACL", "DRYRUN", "shop", "GET", "shop:1").equals("OK"));
+            }
+            TrialNode active = leader(primary, replica);
+            assertThat(active.info("everything").text("promise")).isEqualTo("on");
+            ReleasedKeys.assertIntact(active.address(), 0);
+            soon.untilAsserted(() -> ReleasedKeys.assertIntact(standby.address(), 0));
+
+            assertThat(active.ask("SET", "later", "1")).isEqualTo("OK");
+            soon.until(() -> standby.ask("EXISTS", "later").equals("1"));
+            Run.expecting(0, "take-over", standby.address().toString(), "--yes");
+            assertThat(standby.ask("INCR", "later")).isEqualTo("2");
+            assertThat(standby.ask("FCALL", "answer", 0)).isEqualTo("42");
+        } finally {
+            nodes.forEach(TrialNode::kill);
+        }
+    }
+
+    private static TrialNode leader(TrialNode primary, TrialNode replica) throws IOException {
+        return primary.info("replication").text("role").equals("master") ? primary : replica;
+    }
+
+    private TrialNode ofPair(String name, int port) throws IOException {
+        try (Stream<Path> files = Files.walk(PAIR.resolve(name))) {
+            for (Path file : files.toList()) {
+                Files.copy(file, folder.resolve(PAIR.relativize(file)));
+            }
+        }
+        return new TrialNode(SimulatedMachine.GRANARY, port, folder.resolve(name),
+                List.of("--cluster-enabled", "yes", "--appendonly", "yes", "--cluster-shared", "users functions settings"));
     }
 
     @Test

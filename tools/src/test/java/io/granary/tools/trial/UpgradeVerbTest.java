@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.system.Build;
 import io.granary.node.system.Version;
+import io.granary.slots.tier.Programs;
 import io.granary.tools.client.Address;
 import io.granary.tools.cluster.TestLauncher;
 import io.granary.tools.granary.Run;
@@ -49,10 +50,8 @@ class UpgradeVerbTest extends ClusterStories {
     protected TrialCluster start(Program granary) throws IOException {
         present = granary;
         former = new Program("last release", List.of(TestLauncher.ofLastRelease(folder).toString()));
-        // the last release has no switch
-        String[] directives = StoryPromise.isOn() ? new String[] {"--cluster-write-quorum", "majority", "--cluster-linearizable-reads", "yes"}
-                : new String[0];
-        return TrialCluster.start(Collections.nCopies(NODES, former), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS, directives);
+        return TrialCluster.start(Collections.nCopies(NODES, former), NodePorts.next(NODES), folder, NODE_TIMEOUT_MS,
+                StoryPromise.directives());
     }
 
     @Override
@@ -124,7 +123,6 @@ class UpgradeVerbTest extends ClusterStories {
             assertThat(stopped.err()).contains("has failed with exit code 7");
             assertThat(operator.restarts()).hasSize(3);
             String running = operator.restarts().getFirst();
-            assertThat(Run.expecting(3, "promise", running, "on").err()).contains("nothing was changed");
             assertThat(Run.expecting(3, "check", running).out()).contains("different builds: " + FORMER_BUILD + " on ", PRESENT_BUILD);
             JsonNode done = Run.expecting(0, "upgrade", any, "--run", command, "--since", beginning(stopped), "--json",
                     "--timeout", PATIENCE_SECONDS).json();
@@ -144,17 +142,19 @@ class UpgradeVerbTest extends ClusterStories {
         }
     }
 
+    /** Versions of Granary before 0.3.0 lack the same flag on the bus and the same fields in INFO. */
     @Test
     @Order(5)
-    void thePromiseKeepsNodesOfTheLastReleaseOut() throws IOException {
+    void thePromiseKeepsRedisOut() throws IOException {
         assertThat(Run.expecting(0, "promise", any, "on").out()).contains("Promise: linearizable");
         int port = NodePorts.next();
-        TrialNode old = new TrialNode(former, port, folder.resolve("old"), List.of("--cluster-enabled", "yes", "--save", ""));
+        Program redis = new Program("Redis", List.of(Programs.find("redis-server").toString()));
+        TrialNode old = new TrialNode(redis, port, folder.resolve("old"), List.of("--cluster-enabled", "yes", "--save", ""));
         old.start();
         try {
             await().atMost(LONG).until(old::answers);
             assertThat(Run.expecting(1, "add-node", old.address().toString(), any, "--replica").err())
-                    .contains("runs granary 0.2.0, which cannot keep the promise");
+                    .contains(old.address() + " runs ", "which cannot keep the promise");
 
             TrialNode met = cluster.nodes().getFirst();
             TrialNode meeting = cluster.nodes().getLast();
@@ -173,16 +173,27 @@ class UpgradeVerbTest extends ClusterStories {
 
     @Test
     @Order(6)
-    void aReplicaThatGoesBackToTheLastReleaseIsNamedAndGetsNoFirstCopy() throws IOException {
-        TrialNode replica = cluster.replicaOf(cluster.primaries().getFirst());
-        replica.kill();
-        replica.forget();
-        replica.startAs(former);
+    void aNodeOfTheLastReleaseJoinsAndLeadsWithThePromise() throws IOException {
+        TrialNode primary = cluster.primaries().getFirst();
+        String key = TrialCluster.tagOf(primary);
+        assertThat(primary.ask("SET", key, "1")).isEqualTo("OK");
+        TrialNode old = new TrialNode(former, NodePorts.next(), folder.resolve("released"), primary.directives());
+        String address = old.address().toString();
+        old.start();
+        try {
+            await().atMost(LONG).until(old::answers);
+            Run.expecting(0, "add-node", address, any, "--replica", "--primary-id", primary.ask("CLUSTER", "MYID"));
+            await().atMost(LONG).untilAsserted(() -> assertThat(Run.of("promise", any).out())
+                    .contains("Promise: linearizable").doesNotContain("falls short"));
 
-        await().atMost(LONG).untilAsserted(() -> assertThat(replica.log()).content().contains("that the replica cannot keep"));
-        assertThat(Run.expecting(3, "promise", any).out()).contains("falls short: " + replica.address());
-        replica.kill();
-        replica.startAs(present);
+            Run.expecting(0, "failover", any, address, "--timeout", PATIENCE_SECONDS);
+            assertThat(old.ask("INCR", key)).isEqualTo("2");
+            Run.expecting(0, "failover", any, primary.address().toString(), "--timeout", PATIENCE_SECONDS);
+            assertThat(primary.ask("INCR", key)).isEqualTo("3");
+            Run.expecting(0, "del-node", any, old.ask("CLUSTER", "MYID"));
+        } finally {
+            old.kill();
+        }
         cluster.awaitSettled();
     }
 

@@ -12,12 +12,15 @@ import io.granary.node.kit.GenerousWaits;
 import io.granary.node.kit.LiveServer;
 import io.granary.node.kit.TestNode;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.slotmigration.LargeValue;
 import io.granary.node.standalone.StandalonePorts;
 import io.granary.slots.Slot;
+import io.granary.slots.command.FeatureLevel;
 import io.granary.slots.kit.CommandLine;
 import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -157,6 +160,62 @@ class OlderReplicasTest {
                 assertThat(replica.ask("PSYNC", "?", "-1"))
                         .startsWith("-NOMASTERLINK This master has keys or clients of the standalone server");
             }
+        }
+    }
+
+    @Test
+    void withThePromiseAMemberFromBeforeThePromiseGetsNoFirstCopy() {
+        try (LiveServer server = start(LiveServer.Kind.GRANARY, "--cluster-enabled", "yes", "--cluster-promise", "on");
+                Connection client = server.connect();
+                TestReplica older = TestReplica.to(server.port()); TestReplica newer = TestReplica.to(server.port())) {
+            client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+            await().until(() -> client.ask("CLUSTER", "INFO").text().contains("cluster_state:ok"));
+            String identity = "node:" + "a".repeat(40) + ":session";
+            older.ask("REPLCONF", "capa", "eof", "capa", "level:" + FeatureLevel.RELEASE_5.number(), "capa", identity);
+            assertThat(older.ask("PSYNC", "?", "-1")).contains("that the replica cannot keep");
+            newer.ask("REPLCONF", "capa", "eof", "capa", "level:" + FeatureLevel.RELEASE_6.number(), "capa", identity);
+            String[] history = newer.ask("PSYNC", "?", "-1").split(" ");
+            assertThat(history[0]).isEqualTo("+FULLRESYNC");
+            newer.snapshot();
+            assertThat(client.cli("PROBLEMS")).doesNotContain("does not know cluster-promise");
+
+            // a member that has the data may continue, and is named
+            assertThat(older.ask("PSYNC", history[1], Long.toString(Long.parseLong(history[2]) + 1))).startsWith("+CONTINUE");
+            await().until(() -> client.cli("PROBLEMS").contains("does not know cluster-promise"));
+        }
+    }
+
+    /**
+     * The source has begun to send a document as a list, because the target had no older replica. The replica could not turn the list into
+     * the document. The move fails, so that the target keeps its replica, and the next move sends a form that the replica knows.
+     */
+    @Simulated
+    void aMoveFailsIfItAttachesInTheMiddleOfALargeValue() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(2, "--repl-diskless-sync-delay", "0");
+                Connection source = Connection.to(cluster.node(0).port()); Connection target = Connection.to(cluster.node(1).port());
+                TestReplica replica = TestReplica.to(cluster.node(1).port())) {
+            String slot = source.ask("CLUSTER", "KEYSLOT", "b").text();
+            String[] move = {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", cluster.node(1).id().hex()};
+            LargeValue.JSON.create(source, "b", 8_000_000);
+
+            // the source rests after the first parts, and the target applies no others before it has the replica
+            source.ask("CONFIG", "SET", "rdb-key-save-delay", "1000000");
+            source.ask(move);
+            await().pollInterval(Duration.ofMillis(5)).until(() -> target.ask("CLUSTER", "COUNTKEYSINSLOT", slot).text().equals("1"));
+            target.ask("CLIENT", "PAUSE", "60000", "WRITE");
+            source.ask("CONFIG", "SET", "rdb-key-save-delay", "0");
+            replica.ask("REPLCONF", "capa", "eof", "capa", "setslot", "capa", "level:" + FeatureLevel.RELEASE_5.number());
+            replica.ask("PSYNC", "?", "-1");
+            replica.snapshot();
+            replica.say("REPLCONF", "ACK", "0");
+            target.ask("CLIENT", "UNPAUSE");
+
+            await().untilAsserted(() -> assertThat(source.cli("CLUSTER", "GETSLOTMIGRATIONS"))
+                    .contains("failed", "does not know the command 'loadparts'"));
+            await().until(() -> target.cli("CLUSTER", "GETSLOTMIGRATIONS").contains("failed"));
+            assertThat(source.ask(move).text()).isEqualTo("OK");
+            await().untilAsserted(() -> assertThat(source.cli("CLUSTER", "GETSLOTMIGRATIONS")).contains("success"));
+            assertThat(info(target, "connected_slaves")).isEqualTo("1");
         }
     }
 
