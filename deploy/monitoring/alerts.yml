@@ -13,8 +13,19 @@ groups:
           summary: '{{ $labels.instance }} does not answer Prometheus'
           description: Start the node. `granary status` shows whether all slots are still served.
 
+      - alert: NoNodes
+        expr: absent(up{job="granary"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus knows no node of the job granary, so the other alerts cannot fire
+          description: &discovery Check whether the pods or machines still exist, and the service discovery of Prometheus.
+
+      # A new node that waits beside a working cluster is no outage.
       - alert: SlotsNotServed
-        expr: granary_problem_slots{effect="no-service"}
+        expr: >-
+          granary_problem_slots{effect="no-service"}
+          unless (granary_problem_slots{code="no-cluster"} and on (job) redis_cluster_state == 1)
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -37,6 +48,13 @@ groups:
           summary: '{{ $labels.instance }} reports {{ $labels.code }}: the next failure can lose acknowledged writes'
           description: *check
 
+      - alert: CertificateExpired
+        expr: granary_problem_slots{code="certificate-expires", effect!="none"}
+        labels: {severity: critical}
+        annotations:
+          summary: 'A certificate of {{ $labels.instance }} has expired: new connections with TLS fail'
+          description: *check
+
       # In a container, the total memory is the container's limit.
       - alert: ProcessMemoryHigh
         expr: redis_memory_used_rss_bytes{job="granary"} / redis_total_system_memory_bytes > 0.9
@@ -49,11 +67,32 @@ groups:
   - name: granary-warning   # these can wait until the morning
     rules:
       - alert: NodeAtRisk
-        expr: granary_problem_slots{effect="at-risk", code!~"promise-short|one-copy"}
+        expr: >-
+          granary_problem_slots{effect="at-risk", code!~"promise-short|one-copy|certificate-expires"}
+          or (granary_problem_slots{code="no-cluster"} and on (job) redis_cluster_state == 1)
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.code }}: clients are served, but a part of the node fails or will fail'
+          description: *check
+
+      # Service discovery drops a deleted pod, so NodeDown cannot fire. The rule counts, because a restarted pod may have a new address.
+      - alert: NodesVanished
+        expr: max_over_time(count by (job) (up{job="granary"})[1d:1m]) - count by (job) (up{job="granary"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Prometheus knows {{ $value }} nodes fewer than it did in the last 24 hours'
+          description: *discovery
+
+      # The metric of the seconds also covers authorities that the node does not need. The problem does not.
+      - alert: CertificateExpires
+        expr: >-
+          granary_problem_slots{code="certificate-expires", effect="none"}
+          and on (job, instance) granary_tls_certificate_expires_in_seconds < 3 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: 'A certificate of {{ $labels.instance }} expires soon'
           description: *check
 
       # A problem that comes and goes never lasts long enough for the rules above.
@@ -91,16 +130,17 @@ groups:
           summary: 'No replica is connected to the primary {{ $labels.instance }}'
           description: Start its replica, or add one with `granary add-node --replica`.
 
+      # The rule cannot wait, because the primary drops a silent replica after repl-timeout (60 s).
       - alert: ReplicaLags
-        expr: redis_connected_slave_lag_seconds{job="granary"} > 10
-        for: 5m
+        expr: redis_connected_slave_lag_seconds{job="granary", slave_state="online"} > 15
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has not heard its replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} for {{ $value }} s'
           description: Check the machine of the replica, and the network to it.
 
+      # An upgrade may cost each replica one full sync.
       - alert: RepeatedFullSyncs
-        expr: increase(redis_replica_resyncs_full{job="granary"}[1h]) > 3
+        expr: increase(granary_replica_full_syncs_total[1h]) > 2 + clamp_min(redis_connected_slaves, 1)
         labels: {severity: warning}
         annotations:
           summary: 'The replicas of {{ $labels.instance }} copy all data again and again'
@@ -115,9 +155,9 @@ groups:
           summary: 'A take-over at {{ $labels.instance }} may lose the writes of the last {{ $value | humanizeDuration }}'
           description: *check
 
-      # Silent until the first backup.
+      # Silent until the first backup. The rule looks back, because a node may forget the time when it restarts.
       - alert: BackupTooOld
-        expr: time() - max without (instance) (granary_last_backup_timestamp_seconds) > 2 * 86400
+        expr: time() - max without (instance, pod, node) (max_over_time(granary_last_backup_timestamp_seconds[14d])) > 2 * 86400
         labels: {severity: warning}
         annotations:
           summary: 'The last backup is {{ $value | humanizeDuration }} old'

@@ -12,7 +12,7 @@ tests:
       - {series: 'granary_problem_slots{instance="f", code="keys-flushed", effect="none"}', values: 0x10}
       - {series: 'granary_problem_slots{instance="well", code="loading", effect="no-service"}', values: 5461 stale}
     promql_expr_test:
-      - expr: &firing count by (alertname, instance) (ALERTS{alertstate="firing"})
+      - expr: &firing count by (alertname, instance) (ALERTS{alertstate="firing", alertname!="NoNodes"})
         eval_time: 1m
         exp_samples:
           - {labels: '{alertname="SlotsNotServed", instance="a"}', value: 1}
@@ -54,8 +54,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'redis_rejected_connections_total{job="granary", instance="a"}', values: 0+1x10}
-      - {series: 'redis_connected_slave_lag_seconds{job="granary", instance="b"}', values: 0+60x10}
-      - {series: 'redis_replica_resyncs_full{job="granary", instance="c"}', values: 0+1x10}
+      - {series: 'redis_connected_slave_lag_seconds{job="granary", instance="b", slave_state="online"}', values: 0+60x10}
+      - {series: 'redis_connected_slaves{job="granary", instance="c"}', values: 1x10}
+      - {series: 'granary_replica_full_syncs_total{job="granary", instance="c"}', values: 0+1x10}
       - {series: 'redis_errors_total{job="granary", instance="well", err="MOVED"}', values: 0+100x10}
       # the test begins at the Unix time 0
       - {series: 'granary_last_backup_timestamp_seconds{job="granary", instance="d"}', values: -200000x10}
@@ -79,3 +80,12 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{alertname="StandbyBehind", instance="cut"}', value: 1}
+
+  - name: a pod that returns with another address has not vanished
+    interval: 1m
+    input_series:
+      - {series: 'up{job="granary", instance="well"}', values: 1x10}
+      - {series: 'up{job="granary", instance="old"}', values: 1 1 stale}
+      - {series: 'up{job="granary", instance="new"}', values: _ _ _ 1x7}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m, exp_samples: []}

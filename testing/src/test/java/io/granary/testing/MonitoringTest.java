@@ -61,8 +61,9 @@ class MonitoringTest {
                 fillADisk(cluster, prometheus);
 
                 assertThat(prometheus.complaints()).isEmpty();
-                // this cluster is no standby; PairTest finds the metric of one
-                for (String name : Pattern.compile("\\b(redis|granary)_(?!standby_)\\w+").matcher(rules).results().map(MatchResult::group).toList()) {
+                // this cluster is no standby and has no certificates; AlertsTest in tools has both
+                for (String name : Pattern.compile("\\b(redis|granary)_(?!standby_|tls_)\\w+").matcher(rules).results()
+                        .map(MatchResult::group).toList()) {
                     assertThat(prometheus.ever(name)).as("a rule asks for " + name).isNotEmpty();
                 }
                 assertThat(queriesOfTheDashboard()).hasSizeGreaterThan(20)

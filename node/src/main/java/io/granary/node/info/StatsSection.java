@@ -111,6 +111,7 @@ public final class StatsSection implements InfoSection {
                 .field("tracking_total_prefixes", tracking.prefixes())
                 .field("unexpected_error_replies", streamErrors.getAsLong() + registry.replicaErrors())
                 .field("internal_faults", faults.count())
+                .field("sync_full_replicas", replicas.counts().fullOfReplicas())
                 .field("total_error_replies", statistics.errorReplies())
                 .field("dump_payload_sanitizations", 0)
                 .field("total_reads_processed", statistics.reads())

@@ -196,6 +196,7 @@ final class ExportedNames {
             jvm_gc_count jvm_gc_collections_total
             jvm_allocated_bytes jvm_allocated_bytes_total
             internal_faults internal_faults_total
+            sync_full_replicas replica_full_syncs_total
             standalone_joined_bytes standalone_joined_bytes_total
             """;
 

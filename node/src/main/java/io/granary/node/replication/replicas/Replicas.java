@@ -224,7 +224,7 @@ public final class Replicas {
     }
 
     private void fullSync(ReplicaLink link) {
-        counts.fullBegun();
+        counts.fullBegun(link.terms());
         fullSyncs.add(link);
     }
 

@@ -6,6 +6,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class SyncCounts {
 
     private final LongAdder full = new LongAdder();
+    private final LongAdder fullOfReplicas = new LongAdder();
     private final LongAdder partial = new LongAdder();
     private final LongAdder partialRefused = new LongAdder();
     private final LongAdder sentBytes = new LongAdder();
@@ -14,6 +15,11 @@ public final class SyncCounts {
     /** The number of requested full syncs. */
     public long full() {
         return full.sum();
+    }
+
+    /** As {@link #full}, without backups and other clients that only want a snapshot. */
+    public long fullOfReplicas() {
+        return fullOfReplicas.sum();
     }
 
     /** The number of partial syncs. */
@@ -39,14 +45,18 @@ public final class SyncCounts {
     /** Sets all counts to zero. */
     public void reset() {
         full.reset();
+        fullOfReplicas.reset();
         partial.reset();
         partialRefused.reset();
         sentBytes.reset();
         tooSlow.reset();
     }
 
-    void fullBegun() {
+    void fullBegun(ReplicaCapabilities terms) {
         full.increment();
+        if (!terms.backup() && !terms.snapshotOnly()) {
+            fullOfReplicas.increment();
+        }
     }
 
     void partialBegun() {
