@@ -82,11 +82,11 @@ class AbandonedImportTest {
         restartTargetsShard("finished. State: success", 0);
     }
 
-    /** The import ends in the replication stream only when the cluster is ok again. */
+    /** The import ends in the replication stream only when the cluster is ok again. With a quorum, R2 would not sync before. */
     private static void restartTargetsShard(String moment, int aloneMs) {
-        try (DurableCluster cluster = new DurableCluster(1000)) {
+        try (DurableCluster cluster = new DurableCluster(1000, "--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no")) {
             DurableNode replica = cluster.newReplica("R2", cluster.p2);
-            cluster.awaitCountedReplicas();
+            cluster.await("the cluster is whole", cluster::isWhole);
             assertThat(cluster.p1.ask("SET", "{b}moved", "1")).isEqualTo("OK");
             cluster.moveUntil(cluster.p2, moment);
             if (aloneMs > 0) {
