@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The requests CLUSTER SETSLOT that a primary puts into its replication stream, in the same form as Valkey since 8. A replica that took over
- * without them would not redirect clients to the moved keys. No snapshot has the open slots, so they are repeated for each sync.
+ * The requests CLUSTER SETSLOT that a primary puts into its replication stream, in the same form as Valkey since 8. A replica that took
+ * over without them would not redirect clients to the moved keys. No snapshot has the open slots, so they are repeated for each sync.
  *
- * <p>A replica of Redis answers such a request with an error. It counts this as a serious fault, and may be configured to stop because of it.
- * So if there is a replica of Redis and no write quorum, no replica is told. Then a failover forgets the open slots, as in Redis.
+ * <p>A replica of Redis answers such a request with an error. It counts this as a serious fault, and may be configured to stop because
+ * of it. So if there is a replica of Redis and no write quorum, no replica is told. Then a failover forgets the open slots, as in Redis.
  */
 final class SlotNews {
 

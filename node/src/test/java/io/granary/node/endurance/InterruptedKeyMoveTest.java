@@ -134,7 +134,8 @@ class InterruptedKeyMoveTest {
         cluster.await(replica + " is in sync", () -> !replica.view().myself().isPrimary() && replica.isInSync());
         Pause.ms(Sweep.NODE_TIMEOUT_MS);
         assertThat(replica.accepts("CLUSTER", "FAILOVER")).isTrue();
-        cluster.await(replica + " leads", () -> cluster.nodes().stream().allMatch(node -> node.view().owner(SLOT).id().equals(replica.id())));
+        cluster.await(replica + " leads",
+                () -> cluster.nodes().stream().allMatch(node -> node.view().owner(SLOT).id().equals(replica.id())));
     }
 
     private void finish() throws IOException {

@@ -13,7 +13,8 @@ record KeyByKeyMove(DurableCluster cluster, DurableNode from, DurableNode to) {
     private static final String SLOT = Integer.toString(DurableCluster.SLOT);
 
     boolean opens() {
-        return target().view().isMine(DurableCluster.SLOT) || sets(target(), "IMPORTING", source()) && sets(source(), "MIGRATING", target());
+        return target().view().isMine(DurableCluster.SLOT)
+                || sets(target(), "IMPORTING", source()) && sets(source(), "MIGRATING", target());
     }
 
     /** Returns whether the source has moved some keys, or has none. */

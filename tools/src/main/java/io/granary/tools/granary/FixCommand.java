@@ -165,8 +165,8 @@ final class FixCommand implements Callable<Integer> {
     }
 
     /**
-     * Repairs in three stages: the nodes that are given up, the open hand-overs, and all other slots. Each stage changes owners and roles, so
-     * the next one has a plan of its own.
+     * Repairs in three stages: the nodes that are given up, the open hand-overs, and all other slots. Each stage changes owners and roles,
+     * so the next one has a plan of its own.
      */
     private Integer repair(Survey survey, List<RepairStep> accepted) throws IOException {
         Deadline deadline = options.deadline();

@@ -135,6 +135,7 @@ class ContinuousBackupTest {
         await().until(() -> !cluster.node(1).view().isMine(Integer.parseInt(slot)));
         tellNode(0, "FLUSHALL");
         tell("FLUSHALL");
+        await().until(() -> cluster.node(1).view().settled());
 
         assertThat(restore(second).out()).contains("Restored 2 keys");
         assertThat(tellNode(0, "GET", "{1}stays")).isEqualTo("a");
