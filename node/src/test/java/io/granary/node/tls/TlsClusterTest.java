@@ -57,7 +57,9 @@ final class TlsClusterTest {
 
     @Test
     void slotsMoveAndReplicasTakeOver() {
-        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, directives().toArray(String[]::new))) {
+        List<String> directives = directives();
+        directives.addAll(List.of("--tls-expected-peer-name", "node", "--cluster-bus-secret", "the-secret-of-this-bus"));
+        try (EmbeddedCluster cluster = EmbeddedCluster.startWithReplicas(3, 1, directives.toArray(String[]::new))) {
             EmbeddedNode one = cluster.node(0);
             EmbeddedNode two = cluster.node(1);
             EmbeddedNode replica = cluster.node(3);
@@ -150,7 +152,7 @@ final class TlsClusterTest {
         assertThat(ask(owner, "CLUSTER", "SETSLOT", slot, "MIGRATING", target.id().hex())).isEqualTo("OK");
         assertThat(ask(owner, "MIGRATE", "127.0.0.1", Integer.toString(target.port()), key, "0", "10000")).isEqualTo("OK");
         assertThat(ask(target, "CLUSTER", "SETSLOT", slot, "NODE", target.id().hex())).isEqualTo("OK");
-        await().atMost(PATIENCE).until(() -> target.view().isMine(slotOf(key)));
+        await().atMost(PATIENCE).until(() -> target.view().isMine(slotOf(key)) && owner.view().migrating().isEmpty());
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.problem.Reported;
+import io.granary.tools.client.Address;
 import io.granary.tools.cluster.TestLauncher;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,7 +37,8 @@ class PasswordUpgradeTest extends ClusterStories {
 
     @Test
     void theOldProofCountsUntilAllNodesAreUpgraded() throws IOException {
-        try (CheckedLoad load = CheckedLoad.start(cluster.nodes().stream().map(TrialNode::address).toList(), PASSWORD, 1, KEYS, PACE_NANOS)) {
+        List<Address> addresses = cluster.nodes().stream().map(TrialNode::address).toList();
+        try (CheckedLoad load = CheckedLoad.start(addresses, PASSWORD, 1, KEYS, PACE_NANOS)) {
             for (TrialNode primary : cluster.primaries()) {
                 TrialNode replica = cluster.replicaOf(primary);
                 upgrade(replica);
