@@ -90,7 +90,7 @@ final class Observability {
                 base.configuration().text("standalone-tls-port"));
         List<InfoSection> sections = new ArrayList<>(sections(base.facts(), -1));
         sections.add(standalone);
-        sections.add(new PromiseSection(base.configuration(), peers, copies.replication()));
+        sections.add(new PromiseSection(base.configuration(), peers, copies.replication(), copies.appendOnlyFile()));
         sections.add(new UnsavedSection(base.configuration(), clients.access(), peers.agreement()));
         node.features().forEach(feature -> sections.addAll(feature.sections()));
         info = new Info(sections);

@@ -2,13 +2,14 @@ package io.granary.node;
 
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.CountedReplicas;
+import io.granary.node.aof.AppendOnlyFile;
 import io.granary.node.config.Configuration;
 import io.granary.node.info.InfoSection;
 import io.granary.node.info.InfoWriter;
 import io.granary.node.replication.Replication;
 
 /** {@code # Promise}: what this node of a cluster promises now. Tools compare the nodes, and tell what the whole cluster promises. */
-record PromiseSection(Configuration configuration, Peers peers, Replication replication) implements InfoSection {
+record PromiseSection(Configuration configuration, Peers peers, Replication replication, AppendOnlyFile file) implements InfoSection {
 
     @Override
     public String heading() {
@@ -31,11 +32,21 @@ record PromiseSection(Configuration configuration, Peers peers, Replication repl
                 .field("promise_saved", peers.agreement().promise().isSaved())
                 .field("write_quorum", configuration.choice("cluster-write-quorum").value())
                 .field("linearizable_reads", configuration.flag("cluster-linearizable-reads").value())
-                .field("replica_exclusion", configuration.flag("cluster-replica-exclusion").value());
+                .field("replica_exclusion", configuration.flag("cluster-replica-exclusion").value())
+                .field("min_replicas_to_write", configuration.number("min-replicas-to-write").value())
+                .field("aof_fsync", fsync());
         ClusterView view = peers.view();
         if (view != null && replication.isReplica()) {
             CountedReplicas counted = replication.counted();
             out.field("write_quorum_counted", counted != null && counted.nodes().contains(view.myself().id()));
         }
+    }
+
+    /** The {@code appendfsync} that holds for each write; {@code starting} while the file does not have all data. */
+    private String fsync() {
+        if (!file.enabled() || configuration.flag("no-appendfsync-on-rewrite").value()) {
+            return "no";
+        }
+        return file.awaitsFirstBase() && !file.syncsEachWrite() ? "starting" : configuration.choice("appendfsync").value();
     }
 }

@@ -2,6 +2,7 @@ package io.granary.node.endurance;
 
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.FolderCopy;
 import io.granary.node.trial.JvmServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,6 +28,10 @@ public final class SimulatedServer extends JvmServer {
     /** Deletes all files. No process may run. */
     public void eraseDisk() {
         disk().erase(folder(), Set.of());
+    }
+
+    public FolderCopy copyFolder() {
+        return FolderCopy.of(folder(), disk());
     }
 
     public void fullDisk(boolean full) {

@@ -1,6 +1,7 @@
 package io.granary.tools.cluster;
 
 import static io.granary.node.problem.ProblemCode.AOF_FAILED;
+import static io.granary.node.problem.ProblemCode.BUS_SECRET;
 import static io.granary.node.problem.ProblemCode.CERTIFICATE_REFUSED;
 import static io.granary.node.problem.ProblemCode.DISK_STALLED;
 import static io.granary.node.problem.ProblemCode.LOADING;
@@ -24,9 +25,10 @@ import java.util.stream.Stream;
 final class Advice {
 
     /** The problems from which others follow, also on other nodes. */
-    static final Set<ProblemCode> ROOTS = Set.of(CERTIFICATE_REFUSED, NODE_LOGIN, NODES_FILE_FAILED, AOF_FAILED, DISK_STALLED, LOADING, NODE_UNREACHABLE);
+    static final Set<ProblemCode> ROOTS =
+            Set.of(CERTIFICATE_REFUSED, BUS_SECRET, NODE_LOGIN, NODES_FILE_FAILED, AOF_FAILED, DISK_STALLED, LOADING, NODE_UNREACHABLE);
 
-    private static final Set<ProblemCode> AGAINST_VOTES = Set.of(CERTIFICATE_REFUSED, NODES_FILE_FAILED, NODE_UNREACHABLE);
+    private static final Set<ProblemCode> AGAINST_VOTES = Set.of(CERTIFICATE_REFUSED, BUS_SECRET, NODES_FILE_FAILED, NODE_UNREACHABLE);
 
     /** A rebalance helps if it leaves each primary below this share of its limit. */
     private static final double ROOMY = 0.8;
@@ -85,7 +87,7 @@ final class Advice {
         };
     }
 
-    private String only(NodeReport node, String command) {
+    String only(NodeReport node, String command) {
         return survey.command("call", command + " --only-node " + node.address());
     }
 
@@ -173,9 +175,20 @@ final class Advice {
             }
             return !survey.isCluster() ? problem.advice()
                     : "Start an empty node" + (primary.zone().isEmpty() ? "" : " outside the zone " + primary.zone()) + ", and run "
-                            + survey.caller().program() + " add-node NEW-HOST:PORT " + primary.address() + " --primary-id " + primary.address()
-                            + survey.caller().options();
+                            + addReplica(primary);
         });
+    }
+
+    String addReplica(NodeReport primary) {
+        return addNode(primary.address() + " --primary-id " + primary.address());
+    }
+
+    String addPrimary() {
+        return addNode(survey.answering().getFirst().address().toString());
+    }
+
+    private String addNode(String arguments) {
+        return survey.caller().program() + " add-node NEW-HOST:PORT " + arguments + survey.caller().options();
     }
 
     /** For nodes that run, but do not tell their state to the user of this tool, all for the same reason. */

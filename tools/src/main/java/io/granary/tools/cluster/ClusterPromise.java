@@ -5,6 +5,7 @@ import io.granary.tools.cluster.Finding.Kind;
 import io.granary.tools.cluster.NodePromise.Quorum;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,8 +14,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * What a cluster promises now. The measure is the strongest setting of any node, whether it comes from the switch or from directives. Nodes
- * that do not answer are left out.
+ * What a cluster promises now. The measure is the strongest setting of any node, whether it comes from the switch or from directives.
+ * A node that does not answer counts as no copy.
  */
 public final class ClusterPromise {
 
@@ -39,7 +40,7 @@ public final class ClusterPromise {
         return shortfalls().isEmpty();
     }
 
-    /** One line for people: {@code linearizable; each write is on two machines}. */
+    /** One line for people: {@code linearizable; each write is on two machines, on disk}. */
     public String text() {
         if (wanted.quorum() == Quorum.NO) {
             return "none; a failover can lose the last writes";
@@ -48,7 +49,9 @@ public final class ClusterPromise {
         if (!shortfalls.isEmpty()) {
             return "falls short: " + shortfalls.getFirst() + (shortfalls.size() > 1 ? " (and " + (shortfalls.size() - 1) + " more)" : "");
         }
-        return (wanted.linearizable() ? "linearizable" : "no failover loses an acknowledged write") + copies();
+        List<NodeReport> weaker = owners().flatMap(this::lessDurableReplicas).toList();
+        return (wanted.linearizable() ? "linearizable" : "no failover loses an acknowledged write") + copies()
+                + (weaker.isEmpty() ? "" : "; the persistence of " + Phrases.addresses(weaker) + " is weaker than that of the primary");
     }
 
     /** The same for programs. */
@@ -60,19 +63,45 @@ public final class ClusterPromise {
         return facts;
     }
 
-    /** Each node that lacks a part of the promise, and then each shard whose writes have one copy. */
+    /** Each node that lacks a part of the promise, and then each shard whose writes may have one copy. */
     public List<String> shortfalls() {
         List<String> found = new ArrayList<>();
         survey.answering().forEach(node -> weakness(node).ifPresent(found::add));
-        owners().filter(primary -> counted(primary) == 0)
-                .forEach(primary -> found.add("no replica counts for " + primary.address() + ", so its new writes have one copy"));
+        if (wanted.quorum() != Quorum.NO) {
+            survey.owners().stream().filter(owner -> !owner.reachable())
+                    .forEach(owner -> found.add(owner.address() + " does not answer, and may have the only copy of some writes"));
+        }
+        for (NodeReport primary : owners().toList()) {
+            if (counted(primary) == 0) {
+                found.add("no replica counts for " + primary.address() + ", so its new writes have one copy");
+            } else if (counted(primary) > 0 && inSync(primary) == 0) {
+                found.add("no replica that counts for " + primary.address() + " is in sync, so its writes may have one copy");
+            }
+        }
         return found;
     }
 
     /** The nodes that fall short. Only a comparison shows them if the promise comes from the directives of single nodes. */
     List<Finding> findings() {
-        return survey.answering().stream().flatMap(node -> weakness(node).stream().map(text -> Finding.of(Kind.PROMISE_SHORT, node, text)
-                .then(NodePromise.of(node).isEmpty() ? "Start it with Granary 0.3" : "Run " + survey.command("promise", advisedPosition())))).toList();
+        List<Finding> found = new ArrayList<>();
+        for (NodeReport node : survey.answering()) {
+            weakness(node).ifPresent(text -> found.add(Finding.of(Kind.PROMISE_SHORT, node, text).then(
+                    NodePromise.of(node).isEmpty() ? "Start it with Granary 0.3" : "Run " + survey.command("promise", advisedPosition()))));
+        }
+        owners().forEach(primary -> lessDurableReplicas(primary).forEach(replica -> found.add(lessDurable(replica, primary))));
+        return found;
+    }
+
+    /** Such a replica confirms writes that a loss of power takes from it. */
+    private Stream<NodeReport> lessDurableReplicas(NodeReport primary) {
+        return counted(primary) < 0 ? Stream.empty() : survey.replicasOf(primary).stream().filter(Durability.of(primary)::exceeds);
+    }
+
+    private Finding lessDurable(NodeReport replica, NodeReport primary) {
+        return Finding.of(Kind.PROMISE_SHORT, replica, replica.address() + " has weaker persistence than its primary " + primary.address()
+                        + ": its writes are " + Durability.of(replica).text)
+                .then("Put these settings into its configuration, and run "
+                        + new Advice(survey).only(replica, "CONFIG SET " + Durability.of(primary).settings));
     }
 
     private String advisedPosition() {
@@ -97,15 +126,24 @@ public final class ClusterPromise {
     /** A replica that will count for the quorum of its primary, but does not count yet, as a sentence. It could not replace the primary. */
     public Optional<String> uncountedReplica() {
         for (NodeReport primary : owners().filter(each -> counted(each) >= 0).toList()) {
-            // a node before 0.3 does not tell its kind of quorum
-            boolean zones = NodePromise.of(primary).map(own -> own.quorum() == Quorum.ZONES).orElse(!primary.zone().isEmpty());
-            List<NodeReport> replicas = survey.replicasOf(primary).stream()
-                    .filter(replica -> replica.isGranary() && (!zones || isInOtherZone(replica, primary))).toList();
+            List<NodeReport> replicas = eligible(survey, primary);
             if (counted(primary) < replicas.size() || replicas.stream().anyMatch(each -> each.info().number("write_quorum_counted") == 0)) {
                 return Optional.of("a replica of " + primary.address() + " does not count for its quorum yet");
             }
         }
         return Optional.empty();
+    }
+
+    /** The replicas that can take over once they are in sync. With a quorum, they have to count for it. */
+    static List<NodeReport> eligible(Survey survey, NodeReport primary) {
+        // a node before 0.3 does not tell its kind of quorum
+        boolean zones = NodePromise.of(primary).map(own -> own.quorum() == Quorum.ZONES).orElse(!primary.zone().isEmpty());
+        return survey.replicasOf(primary).stream()
+                .filter(replica -> counted(primary) < 0 || replica.isGranary() && (!zones || isInOtherZone(replica, primary))).toList();
+    }
+
+    private long inSync(NodeReport primary) {
+        return eligible(survey, primary).stream().filter(NodeReport::inStep).count();
     }
 
     /**
@@ -145,18 +183,22 @@ public final class ClusterPromise {
 
     /** Where the writes of the weakest shard are. Of n replicas that count, {@code (n + 1) / 2} have each write. */
     private String copies() {
-        long copies = owners().mapToLong(primary -> 1 + (counted(primary) + 1) / 2).min().orElse(0);
+        long copies = owners().mapToLong(primary -> 1 + Math.min(inSync(primary), (counted(primary) + 1) / 2)).min().orElse(0);
         if (copies == 0) {
             return "";
         }
         String number = copies < NUMBERS.size() ? NUMBERS.get((int) copies) : Long.toString(copies);
+        Durability weakest = owners().flatMap(this::shard).map(Durability::of).min(Comparator.naturalOrder()).orElseThrow();
         return "; each write is " + (wanted.quorum() == Quorum.ZONES ? "in two zones"
-                : "on " + number + (owners().allMatch(this::hasMachineForEachNode) ? " machines" : " nodes"));
+                : "on " + number + (owners().allMatch(this::hasMachineForEachNode) ? " machines" : " nodes")) + ", " + weakest.text;
     }
 
     private boolean hasMachineForEachNode(NodeReport primary) {
-        List<NodeReport> shard = Stream.concat(Stream.of(primary), survey.replicasOf(primary).stream()).toList();
-        return shard.stream().map(node -> node.location().host()).distinct().count() == shard.size();
+        return shard(primary).map(FailureDomain.MACHINE::of).distinct().count() == shard(primary).count();
+    }
+
+    private Stream<NodeReport> shard(NodeReport primary) {
+        return Stream.concat(Stream.of(primary), survey.replicasOf(primary).stream());
     }
 
     private Stream<NodeReport> owners() {
@@ -164,7 +206,7 @@ public final class ClusterPromise {
     }
 
     /** How many replicas count for a primary; -1 if it has no quorum. */
-    private static long counted(NodeReport primary) {
+    static long counted(NodeReport primary) {
         return primary.info().number("write_quorum_replicas");
     }
 }

@@ -1,21 +1,29 @@
 package io.granary.tools.cluster;
 
+import io.granary.gossip.ReplicaPriority;
 import io.granary.tools.client.Access;
 import io.granary.tools.client.Address;
 import io.granary.tools.client.Connection;
 import io.granary.tools.client.ErrorReply;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Makes replicas take over from their primaries, and waits until every reachable node knows the new primary. */
 public final class Failover {
 
     /** If a hand-over has not ended within 5 s, the replica gives up without an error. Then the tool requests it again. */
     private static final long AGAIN_AFTER_NS = 6_000_000_000L;
+
+    private static final Comparator<NodeReport> BY_PRIORITY =
+            Comparator.comparingLong(replica -> -ReplicaPriority.rank(replica.priority()));
+    /** The greatest replica is the best successor of a primary that does not hand over. */
+    static final Comparator<NodeReport> BY_DATA_THEN_PRIORITY = Comparator.comparingLong(NodeReport::offset).thenComparing(BY_PRIORITY);
 
     private final Survey survey;
     private final Access access;
@@ -50,16 +58,36 @@ public final class Failover {
         this.access = access;
     }
 
-    /** The replica to promote. For a replica, this is the node itself. For a primary, it is the suitable replica with the most data. */
+    /** The replica to promote. For a replica, this is the node itself. For a primary, it is the best suitable replica. */
     public Optional<NodeReport> candidate(NodeReport node, Manner manner, Predicate<NodeReport> suits) {
         if (!node.isPrimary()) {
             return Optional.of(node);
         }
-        return survey.replicasOf(node).stream()
-                .filter(replica -> replica.inStep() || manner != Manner.HAND_OVER).filter(suits)
-                // after a hand-over, each replica has all data
-                .max(Comparator.comparing((NodeReport replica) -> manner == Manner.HAND_OVER && lackOfRoom(replica, manner).isEmpty())
-                        .thenComparingLong(replica -> replica.info().number("slave_repl_offset")));
+        Stream<NodeReport> replicas = survey.replicasOf(node).stream().filter(suits)
+                .filter(replica -> replica.priority() != ReplicaPriority.NEVER || !node.reachable());
+        // after a hand-over, each replica has all data
+        return manner != Manner.HAND_OVER ? replicas.max(BY_DATA_THEN_PRIORITY) : replicas.filter(NodeReport::inStep)
+                .max(Comparator.comparing((NodeReport replica) -> lackOfRoom(replica, manner).isEmpty()).thenComparing(BY_PRIORITY)
+                        .thenComparingLong(NodeReport::offset));
+    }
+
+    /** What the promotion of a replica gives up; empty for a hand-over. */
+    public Optional<String> loss(NodeReport replica, Manner manner) {
+        return survey.find(replica.self().primaryId()).filter(_ -> manner != Manner.HAND_OVER).map(primary -> {
+            List<String> clauses = new ArrayList<>(List.of("acknowledged writes that " + replica.address() + " lacks are lost"));
+            for (NodeReport other : survey.reports()) {
+                boolean ofShard = other.equals(primary) || other.hasEntry() && other.self().primaryId().equals(primary.id());
+                if (ofShard && !other.reachable()) {
+                    clauses.add(other.address() + " does not answer, and may have more");
+                } else if (ofShard && other.offset() > replica.offset()) {
+                    clauses.add(other.address() + " is " + Phrases.count(other.offset() - replica.offset(), "byte", "bytes") + " ahead");
+                }
+            }
+            if (manner == Manner.TAKEOVER) {
+                clauses.add("without votes, " + primary.address() + " may go on acknowledging writes, which are lost, too");
+            }
+            return Checkup.slots(primary.slots()) + " of " + primary.address() + ": " + String.join("; ", clauses);
+        });
     }
 
     /** Why a replica is too small for the data of its shard; empty if it is not. If the primary may be down, refused writes are no reason. */

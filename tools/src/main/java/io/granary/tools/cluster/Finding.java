@@ -98,8 +98,10 @@ public record Finding(Kind kind, String text, String next, List<String> nodes, S
         CERTIFICATE(false),
         /** The last backup that the nodes know of is some days old. */
         BACKUP_OLD(false),
-        /** A node lacks a directive of the promise that other nodes have. */
+        /** A node lacks a directive of the promise that other nodes have, or the persistence of its primary. */
         PROMISE_SHORT(false),
+        /** The loss of one node, machine or zone would stop the writes of some slots until an operator acts. */
+        SURVIVAL_SHORT(false),
         /** The nodes of Granary run different builds, as during an upgrade. */
         BUILDS_DIFFER(false);
 

@@ -52,10 +52,27 @@ public final class Leaving {
         return primary().flatMap(primary -> promise.oneCopy(primary, staying(primary)));
     }
 
+    /** What the removal gives up if the node may have writes that no running primary has. */
+    public Optional<String> loss() {
+        String lost = "writes that only " + leaver.address() + " has are lost";
+        return waitingPrimary().map(primary -> slotsOf(primary) + "it has started without all of its data; " + lost)
+                .or(() -> survey.owners().stream().filter(owner -> !owner.reachable() && follows(owner)).findFirst()
+                        .map(primary -> slotsOf(primary) + "it does not answer; unless it returns with its data, " + lost))
+                .or(() -> leaver.reachable() || !leaver.isPrimary() ? Optional.empty()
+                        : Optional.of(leaver.address() + " was a primary, and does not answer; " + lost));
+    }
+
+    private static String slotsOf(NodeReport primary) {
+        return Checkup.slots(primary.slots()) + " of " + primary.address() + ": ";
+    }
+
+    private boolean follows(NodeReport primary) {
+        return leaver.hasEntry() && leaver.self().primaryId().equals(primary.id());
+    }
+
     /** The primary of the node, if that answers and has slots. */
     private Optional<NodeReport> primary() {
-        return survey.primaries().stream()
-                .filter(primary -> !primary.slots().isEmpty() && leaver.hasEntry() && leaver.self().primaryId().equals(primary.id())).findFirst();
+        return survey.primaries().stream().filter(primary -> !primary.slots().isEmpty() && follows(primary)).findFirst();
     }
 
     private List<NodeReport> staying(NodeReport primary) {
@@ -65,7 +82,7 @@ public final class Leaving {
     /** The primary that serves no client because the node may have more of its data. It goes on with what it has when the node has left. */
     public Optional<NodeReport> waitingPrimary() {
         return survey.primaries().stream().filter(primary -> primary.problems().stream().anyMatch(problem -> problem.is(ProblemCode.AWAITS_REPLICA)
-                && (survey.involved(problem).contains(leaver) || leaver.hasEntry() && leaver.self().primaryId().equals(primary.id())))).findFirst();
+                && (survey.involved(problem).contains(leaver) || follows(primary)))).findFirst();
     }
 
     /**

@@ -79,6 +79,18 @@ public final class LocalCluster {
         }
     }
 
+    /** Whether the folders of the nodes have nothing but logs and RDB files. */
+    public boolean isNew() throws IOException {
+        for (LocalNode node : nodes) {
+            try (Stream<Path> files = Files.isDirectory(node.folder()) ? Files.list(node.folder()) : Stream.empty()) {
+                if (!files.map(Path::toString).allMatch(name -> name.endsWith(".log") || name.endsWith(".rdb"))) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
     /** The default number of replicas for each primary. */
     public int replicasByDefault() {
         return nodes.size() >= NODES_WITH_REPLICAS ? 1 : 0;

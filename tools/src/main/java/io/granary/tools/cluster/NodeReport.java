@@ -1,5 +1,6 @@
 package io.granary.tools.cluster;
 
+import io.granary.gossip.ReplicaPriority;
 import io.granary.node.formation.Location;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.ProblemCode;
@@ -193,9 +194,26 @@ public record NodeReport(
         return MemoryLimit.usedBytes(info);
     }
 
-    /** The zone and the machine of the node. */
+    /** The zone and the machine of the node. The tool may have reached a node on its own machine by the loopback address. */
     public Location location() {
-        return Location.of(zone(), info.text("machine_name"), address.host());
+        Address own = self == null ? null : self.address();
+        String host = isLoopback(address) && own != null && !own.host().isEmpty() && !isLoopback(own) ? own.host() : address.host();
+        return Location.of(zone(), info.text("machine_name"), host);
+    }
+
+    private static boolean isLoopback(Address address) {
+        return address.host().startsWith("127.") || List.of("localhost", "::1", "0:0:0:0:0:0:0:1").contains(address.host());
+    }
+
+    /** The {@code replica-priority} of a replica. */
+    public int priority() {
+        long priority = info.number("slave_priority");
+        return priority < 0 ? ReplicaPriority.DEFAULT : (int) priority;
+    }
+
+    /** How much of the replication log the node has; -1 if it could not be asked. */
+    long offset() {
+        return info.number(isPrimary() ? "master_repl_offset" : "slave_repl_offset");
     }
 
     /** Whether the node runs Granary, and not Redis or Valkey. */

@@ -222,7 +222,7 @@ public record Survey(List<NodeReport> reports, Caller caller) {
 
     /** The running replica that has most of the data of a primary. */
     public Optional<NodeReport> successor(NodeReport primary) {
-        return replicasOf(primary).stream().max(Comparator.comparingLong(replica -> replica.info().number("slave_repl_offset")));
+        return replicasOf(primary).stream().max(Failover.BY_DATA_THEN_PRIORITY);
     }
 
     /** The problems of all nodes. */
@@ -289,6 +289,11 @@ public record Survey(List<NodeReport> reports, Caller caller) {
     public boolean healthy() {
         return !reports.isEmpty() && reports.stream().allMatch(NodeReport::ok) && coveredSlots() == Slot.COUNT
                 && agreed() && reports.stream().allMatch(NodeReport::inStep);
+    }
+
+    /** Whether the cluster is {@link #healthy}, and no problem of a node stops reads or writes. */
+    public boolean ok() {
+        return healthy() && service().level() != Service.Level.INTERRUPTED;
     }
 
     /** Whether all nodes know the same nodes with the same slots, and no handshake is in progress. */

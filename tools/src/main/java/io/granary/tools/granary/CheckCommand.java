@@ -8,6 +8,7 @@ import io.granary.tools.cluster.NodeReport;
 import io.granary.tools.cluster.SiteRole;
 import io.granary.tools.cluster.StrayKeys;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.Survival;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -61,6 +62,7 @@ final class CheckCommand implements Callable<Integer> {
         if (strayKeys) {
             findings.addAll(StrayKeys.in(survey, options.access()).findings());
         }
+        Survival.of(survey).flatMap(Survival::warning).ifPresent(findings::add);
         findings.sort(Finding.MOST_URGENT_FIRST);
         boolean ok = findings.stream().noneMatch(Finding::isProblem);
         RunningMoves moves = RunningMoves.in(survey, options.access());

@@ -4,6 +4,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.Charset;
+import java.util.List;
 import picocli.CommandLine.Option;
 
 /**
@@ -14,6 +15,14 @@ final class Consent {
 
     @Option(names = {"--yes", "-y", "--cluster-yes"}, description = "answer all questions with yes")
     private boolean given;
+
+    /** States what a command gives up, if anything. It asks only at a terminal, because scripts call this command without {@code --yes}. */
+    void requireAtTerminal(Screen screen, List<String> losses) throws IOException {
+        losses.forEach(screen::sayAlways);
+        if (!losses.isEmpty() && GranaryCli.onTerminal()) {
+            require(screen, "Do this?");
+        }
+    }
 
     /**
      * Asks the question on the error stream and reads the answer. Any answer except {@code yes} ends the command, which has not

@@ -1,7 +1,6 @@
 package io.granary.tools.granary;
 
 import io.granary.tools.client.Address;
-import io.granary.tools.cluster.Checkup;
 import io.granary.tools.cluster.Deadline;
 import io.granary.tools.cluster.Leaving;
 import io.granary.tools.cluster.Links;
@@ -12,7 +11,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -23,7 +21,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Removes a node without slots from its cluster.",
             "The replicas of the node get other primaries first. Then the other nodes forget the node, and the node is reset. "
-                    + "The node may be down. If a primary waits for its data, the command asks first."})
+                    + "The node may be down. If it may have the only copy of some writes, the command says so, and asks at a terminal. "
+                    + "If a primary waits for its data, the command always asks."})
 final class DelNodeCommand implements Callable<Integer> {
 
     @Parameters(arity = "1..2", paramLabel = "[HOST:PORT] NODE",
@@ -37,8 +36,7 @@ final class DelNodeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         boolean named = words.size() == 2 || !options.nodeGiven() && Words.isAddress(words.getFirst());
-        Deadline deadline = options.deadline();
-        Survey survey = surveyAfterLoading(named ? words.subList(0, 1) : List.of(), deadline);
+        Survey survey = surveyAfterLoading(named ? words.subList(0, 1) : List.of(), options.deadline());
         NodeReport leaver = options.node(survey, words.getLast());
         Screen screen = options.screen();
         try (Links links = new Links(options.access())) {
@@ -47,12 +45,14 @@ final class DelNodeCommand implements Callable<Integer> {
             if (objection != null) {
                 throw new IOException(objection + "; nothing was changed");
             }
-            Optional<NodeReport> waiting = leaving.waitingPrimary();
-            if (waiting.isPresent()) {
-                screen.say(Checkup.slots(waiting.get().slots()) + " of " + waiting.get().address() + ": it has started without all of its data; "
-                        + "writes that only " + leaver.address() + " has are lost");
+            if (leaving.waitingPrimary().isPresent()) {
+                leaving.loss().ifPresent(screen::sayAlways);
                 options.consent().require(screen, "Do this?");
+            } else {
+                options.consent().requireAtTerminal(screen, leaving.loss().stream().toList());
             }
+            // the operator may have taken long to answer
+            Deadline deadline = options.deadline();
             Map<NodeReport, NodeReport> moved = leaving.moveReplicas(deadline).orElseThrow(() -> new IOException(
                     "a replica of " + leaver.address() + " has not got another primary's data after " + options.timeout()
                             + "; del-node may be repeated"));

@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
             "Promotes a replica to primary.",
             "The command returns when all nodes know the new primary. Without an option the old primary hands over, and no "
                     + "write is lost. With --all-of each primary on a host hands over to a replica on another host, so that "
-                    + "you can stop the host."})
+                    + "you can stop the host. --force and --takeover state which writes they give up, and ask at a terminal."})
 final class FailoverCommand implements Callable<Integer> {
 
     @Parameters(arity = "0..2", paramLabel = "[HOST:PORT] NODE",
@@ -84,6 +84,8 @@ final class FailoverCommand implements Callable<Integer> {
                 requireRoomForClients(replica, survey);
             }
         }
+        options.consent().requireAtTerminal(
+                options.screen(), replicas.stream().flatMap(replica -> failover.loss(replica, manner()).stream()).toList());
         Deadline deadline = options.deadline();
         List<Map<String, Object>> facts = new ArrayList<>();
         boolean ok = true;
@@ -128,7 +130,7 @@ final class FailoverCommand implements Callable<Integer> {
         }
         return failover.candidate(node, manner(), _ -> true).orElseThrow(() -> new ClusterUnhealthy(
                 node.address() + " has no replica in step that could take over; granary check says why,"
-                        + " --force takes one that is not"));
+                        + " --force takes one that is not. A replica with replica-priority 0 takes over only if you name it"));
     }
 
     /** For each primary on the host, the best replica on another host. If a primary has none, no failover begins. */
@@ -141,7 +143,8 @@ final class FailoverCommand implements Callable<Integer> {
             if (host.has(primary) && !primary.slots().isEmpty()) {
                 replicas.add(failover.candidate(primary, manner(), replica -> !host.has(replica))
                         .orElseThrow(() -> new ClusterUnhealthy(
-                                primary.address() + " has no replica in step on another host; nothing was changed")));
+                                primary.address() + " has no replica in step on another host; nothing was changed."
+                                        + " A replica with replica-priority 0 does not count")));
             }
         }
         if (replicas.isEmpty()) {
@@ -164,7 +167,8 @@ final class FailoverCommand implements Callable<Integer> {
                     + Table.grouped(done.former().slots().size()) + " slots"
                     + String.format(Locale.ROOT, " (%.2f s)", done.seconds()));
         }, () -> screen.warn("granary: " + replica.address() + " has not taken over within " + options.timeout()
-                + (manner() == Manner.HAND_OVER ? "; --force does not ask its primary" : manner() == Manner.FORCE ? "; --takeover needs no votes" : "")));
+                + (manner() == Manner.HAND_OVER ? "; --force does not ask its primary, and can lose writes"
+                        : manner() == Manner.FORCE ? "; --takeover needs no votes" : "")));
         return facts;
     }
 }

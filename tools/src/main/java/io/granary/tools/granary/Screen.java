@@ -52,6 +52,15 @@ final class Screen {
         }
     }
 
+    /** Prints a line that people must also see beside a JSON document, then on the error stream. */
+    void sayAlways(String text) {
+        if (json) {
+            warn(text);
+        } else {
+            say(text);
+        }
+    }
+
     /** Prints a line with a finding and the next step. */
     void say(Finding finding) {
         say((finding.isProblem() ? bad("problem") : doubtful("warning")) + "  " + finding.withAdvice());

@@ -16,6 +16,7 @@ import io.granary.tools.cluster.Service;
 import io.granary.tools.cluster.SiteRole;
 import io.granary.tools.cluster.StandaloneReport;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.Survival;
 import io.granary.tools.following.PairState;
 import java.io.IOException;
 import java.time.Duration;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code granary status}: shows each node's report about itself. The exit code is 3 unless all nodes report a healthy cluster. */
+/** {@code granary status}: shows each node's report about itself. The exit code is 3 unless the cluster is {@link Survey#ok}. */
 @Command(name = "status",
         description = "Shows the nodes of a cluster.")
 final class StatusCommand implements Callable<Integer> {
@@ -71,6 +72,7 @@ final class StatusCommand implements Callable<Integer> {
             }
             builds(survey).ifPresent(screen::say);
             ClusterPromise.of(survey).ifPresent(screen::say);
+            Survival.of(survey).ifPresent(survival -> screen.say("Survives: " + survival.withAdvice()));
             SiteRole.of(survey).map(StatusCommand::site).ifPresent(screen::say);
             screen.say(seeds.namesAnother(survey) ? screen.doubtful("No answer; " + Seeds.OTHER_NODE) : summary(survey, screen));
             otherTasks(survey).forEach(screen::say);
@@ -78,7 +80,7 @@ final class StatusCommand implements Callable<Integer> {
             MemoryGroupReport.table(survey).ifPresent(screen::print);
             differences.filter(found -> !found.isEmpty()).map(StatusCommand::text).ifPresent(screen::say);
         }
-        return survey.healthy() ? ExitCode.OK : seeds.isClusterKnown(survey) ? ExitCode.UNHEALTHY : ExitCode.FAILED;
+        return survey.ok() ? ExitCode.OK : seeds.isClusterKnown(survey) ? ExitCode.UNHEALTHY : ExitCode.FAILED;
     }
 
     /** What the first line does not say. The table shows the nodes that are down. */
@@ -133,7 +135,7 @@ final class StatusCommand implements Callable<Integer> {
         long keys = survey.reports().stream().filter(report -> report.reachable() && report.isPrimary())
                 .mapToLong(NodeReport::keys).sum();
         Service.Level level = survey.service().level();
-        String verdict = !survey.healthy() ? screen.inColour(level, verdict(survey)) + ": "
+        String verdict = !survey.ok() ? screen.inColour(level, verdict(survey)) + ": "
                 : level == Service.Level.COMPLETE ? screen.good(verdict(survey)) + ": " : "";
         return verdict + Table.counted(survey.reports().size(), "node", "nodes") + ", "
                 + (survey.isCluster() ? Table.grouped(survey.servedSlots()) + " of " + Table.grouped(Slot.COUNT) + " slots, " : "")
@@ -180,9 +182,9 @@ final class StatusCommand implements Callable<Integer> {
 
     private static String verdict(Survey survey) {
         if (!survey.isCluster()) {
-            return survey.healthy() ? "The server is ok" : "The server is not ok";
+            return survey.ok() ? "The server is ok" : "The server is not ok";
         }
-        if (survey.healthy()) {
+        if (survey.ok()) {
             return "The cluster is ok";
         }
         if (survey.members().answering().isEmpty() && !survey.outsiders().isEmpty()) {
@@ -194,7 +196,7 @@ final class StatusCommand implements Callable<Integer> {
     /** @param differences empty if the nodes share nothing */
     private static Map<String, Object> facts(Survey survey, Optional<List<Difference>> differences) {
         Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", survey.healthy());
+        facts.put("ok", survey.ok());
         facts.put("service", survey.service().text());
         if (survey.isCluster()) {
             facts.put("slots", survey.servedSlots());
@@ -202,6 +204,7 @@ final class StatusCommand implements Callable<Integer> {
         facts.put("nodes", survey.reports().stream().map(NodeFacts::of).toList());
         facts.put("problems", Checkup.all(survey, 0).stream().filter(Finding::isProblem).map(CheckCommand::facts).toList());
         ClusterPromise.of(survey).ifPresent(promise -> facts.put("promise", promise.facts()));
+        Survival.of(survey).ifPresent(survival -> facts.put("survives", survival.facts()));
         SiteRole.of(survey).ifPresent(role -> facts.put("site", role.facts()));
         differences.ifPresent(found -> facts.put("differences", found.stream().map(difference -> Map.of(
                 "item", difference.item(), "nodes", difference.nodes().stream().map(Address::toString).toList())).toList()));

@@ -56,7 +56,7 @@ final class TopCommand implements Callable<Integer> {
         if (once || screen.json()) {
             screen.say(text(first, rates, Integer.MAX_VALUE).stripTrailing());
             screen.print(facts(first));
-            return first.healthy() ? ExitCode.OK : ExitCode.UNHEALTHY;
+            return first.ok() ? ExitCode.OK : ExitCode.UNHEALTHY;
         }
         if (GranaryCli.onTerminal()) {
             try (Terminal _ = new Terminal(); FullScreen page = new FullScreen(screen)) {
@@ -116,12 +116,12 @@ final class TopCommand implements Callable<Integer> {
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text);
         Service service = survey.service();
-        if (service.level() != Service.Level.COMPLETE || !survey.healthy()) {
+        if (service.level() != Service.Level.COMPLETE || !survey.ok()) {
             wrapped(service.text(), width).forEach(out::println);
         }
         (survey.isCluster() ? table : table.without("slots")).narrowed(width, DISPENSABLE).print(out);
         out.println();
-        out.println((!survey.healthy() ? "not ok: " : service.level() == Service.Level.COMPLETE ? "ok: " : "")
+        out.println((!survey.ok() ? "not ok: " : service.level() == Service.Level.COMPLETE ? "ok: " : "")
                 + Table.counted(survey.reports().size(), "node", "nodes") + ", "
                 + (survey.isCluster() ? Table.grouped(survey.servedSlots()) + " slots served, " : "") + Table.counted(keys, "key", "keys") + ", "
                 + Table.grouped(operations) + " ops/s");
@@ -146,7 +146,7 @@ final class TopCommand implements Callable<Integer> {
 
     private static Map<String, Object> facts(Survey survey) {
         Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("ok", survey.healthy());
+        facts.put("ok", survey.ok());
         facts.put("service", survey.service().text());
         if (survey.isCluster()) {
             facts.put("slots", survey.servedSlots());

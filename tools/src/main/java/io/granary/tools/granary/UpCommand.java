@@ -14,6 +14,7 @@ import io.granary.tools.cluster.PromiseSwitch;
 import io.granary.tools.cluster.Reason;
 import io.granary.tools.cluster.SharedPorts;
 import io.granary.tools.cluster.Survey;
+import io.granary.tools.cluster.Survival;
 import io.granary.tools.cluster.WayIn;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -53,7 +54,7 @@ final class UpCommand implements Callable<Integer> {
             description = "the number of replicas of each primary in a new cluster (default: 1 with six nodes or more)")
     private @Nullable Integer replicas;
 
-    @Option(names = "--promise", description = PromiseCommand.OPTION)
+    @Option(names = "--promise", description = PromiseCommand.OPTION + ". A new cluster also gets the append-only file")
     private boolean promise;
 
     @Option(names = "--port", paramLabel = "PORT",
@@ -128,6 +129,10 @@ final class UpCommand implements Callable<Integer> {
         Usage.require(spec, access.password() != null || !hasDirective("requirepass"),
                 "this tool and the replicas need the password, too: use --password or --askpass in place of requirepass");
 
+        // a node makes its first append-only file from its RDB file, but an old append-only file would hide that
+        if (promise && !hasDirective("appendonly") && cluster.isNew()) {
+            directives.add("appendonly yes");
+        }
         cluster.configure(access, node -> Stream.of(directives, line("sentinel-port", sentinels.get(node)), line("metrics-port", metrics.get(node)))
                 .flatMap(List::stream).toList());
         WayIn wayIn = new WayIn();
@@ -149,7 +154,9 @@ final class UpCommand implements Callable<Integer> {
             throw open;
         }
         boolean formed = form(cluster, access, deadline);
-        Optional<ClusterPromise> promised = formed ? promise(cluster, access, deadline) : Optional.empty();
+        Optional<Survey> settled = formed ? Optional.of(settle(cluster, access, deadline)) : Optional.empty();
+        Optional<ClusterPromise> promised = settled.flatMap(ClusterPromise::of);
+        Optional<Survival> survival = settled.flatMap(Survival::of);
         long copied = formed && source != null
                 ? copy.write(Survey.of(cluster.addresses(), access), credentials.access(COPY_MS_MAX),
                         () -> Deadline.inSeconds(timeoutSeconds), screen::warn) : 0;
@@ -164,6 +171,7 @@ final class UpCommand implements Callable<Integer> {
                 screen.say("  copied    " + Table.counted(copied, "key", "keys") + " from " + source);
             }
             promised.ifPresent(known -> screen.say("  promise   " + known.text()));
+            survival.ifPresent(known -> screen.say("  survives  " + known.text()));
             screen.say("  connect   redis-cli -c -p " + first + password);
             for (int standalonePort : standalonePorts) {
                 screen.say("  or        redis-cli -p " + standalonePort + password
@@ -191,6 +199,7 @@ final class UpCommand implements Callable<Integer> {
             facts.put("copiedKeys", copied);
         }
         promised.ifPresent(known -> facts.put("promise", known.facts()));
+        survival.ifPresent(known -> facts.put("survives", known.facts()));
         screen.print(facts);
         return formed ? ExitCode.OK : ExitCode.UNHEALTHY;
     }
@@ -273,11 +282,11 @@ final class UpCommand implements Callable<Integer> {
         return replicas != null ? replicas : cluster.replicasByDefault();
     }
 
-    /** Turns the promise on if the user has asked for it. Returns what the cluster promises. */
-    private Optional<ClusterPromise> promise(LocalCluster cluster, Access access, Deadline deadline) throws IOException {
+    /** Turns the promise on if the user has asked for it. Returns the cluster afterwards. */
+    private Survey settle(LocalCluster cluster, Access access, Deadline deadline) throws IOException {
         Survey survey = Survey.spreadingFrom(cluster.addresses(), access);
         PromiseSwitch change = new PromiseSwitch(survey, access, deadline, _ -> { });
-        return ClusterPromise.of(promise ? change.requireOn() : change.settled());
+        return promise ? change.requireOn() : change.settled();
     }
 
     private static ClusterUnhealthy othersRun(String failure, LocalCluster cluster, Access access) {

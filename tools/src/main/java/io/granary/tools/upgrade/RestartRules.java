@@ -1,5 +1,6 @@
 package io.granary.tools.upgrade;
 
+import io.granary.gossip.ReplicaPriority;
 import io.granary.node.config.Promise;
 import io.granary.tools.client.ErrorReply;
 import io.granary.tools.client.Replies;
@@ -59,6 +60,10 @@ final class RestartRules {
         if (replicas.isEmpty()) {
             throw new ClusterUnhealthy("no replica can take over from " + primary.address() + ", so its clients would wait while it restarts. "
                     + "Add a replica: granary add-node NEW " + primary.address() + " --replica --primary-id " + primary.id());
+        }
+        if (replicas.stream().allMatch(replica -> replica.priority() == ReplicaPriority.NEVER)) {
+            throw new ClusterUnhealthy("no replica may take over from " + primary.address() + ", because each has replica-priority 0. "
+                    + "Give one another priority, also in its configuration");
         }
         int left = replicas.size() - 1;
         String least = setting(primary, LEAST_REPLICAS, links);

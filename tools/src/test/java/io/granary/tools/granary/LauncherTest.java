@@ -80,6 +80,18 @@ class LauncherTest {
     }
 
     @Test
+    void aNewClusterWithThePromiseHasTheAppendOnlyFileAndSaysWhatItSurvives() throws IOException {
+        int port = NodePorts.next(3) + 1;
+        try {
+            assertThat(printed("up", "--promise", "--nodes", "2", "--replicas", "1", "--port", Integer.toString(port)))
+                    .containsPattern("survives  not .* an automatic failover needs three primaries");
+            assertThat(tell(port, "INFO", "persistence")).contains("aof_enabled:1");
+        } finally {
+            assertThat(json("down").path("stopped").asInt()).isEqualTo(2);
+        }
+    }
+
+    @Test
     void aClusterIsStartedShownRebalancedAndStopped() throws IOException {
         int port = NodePorts.next(6);
         String first = "127.0.0.1:" + port;
@@ -91,7 +103,7 @@ class LauncherTest {
             assertThat(tell(port, "SET", KEY_OF_SLOT_0, "value")).isEqualTo("OK");
             assertThat(printed("status")).contains("The cluster is ok", first);
             assertThat(up.path("promise").path("switch").asText()).isEqualTo("off");
-            assertThat(printed("up", "--promise")).contains("promise   linearizable; each write is on two nodes");
+            assertThat(printed("up", "--promise")).contains("promise   linearizable; each write is on two nodes, in memory only");
 
             String report = printed("rebalance", "--weight", first + "=0", "--yes");
 

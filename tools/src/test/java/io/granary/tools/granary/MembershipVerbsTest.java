@@ -194,7 +194,8 @@ class MembershipVerbsTest {
         String seed = "localhost:" + cluster.node(0).port();
         EmbeddedNode replica = cluster.node(3);
 
-        assertThat(Run.expecting(0, "check", seed, "--json").json().get("warnings")).isEmpty();
+        assertThat(Run.texts(Run.expecting(0, "check", seed, "--json").json().get("warnings"), "text")).singleElement().asString()
+                .endsWith("127.0.0.1: all nodes run there");
         Run.expecting(0, "failover", seed, "localhost:" + replica.port());
         assertThat(role(replica)).isEqualTo("role:master");
         Run.expecting(0, "del-node", seed, "localhost:" + cluster.node(4).port());

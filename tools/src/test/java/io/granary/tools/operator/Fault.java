@@ -1,10 +1,12 @@
 package io.granary.tools.operator;
 
 import io.granary.node.endurance.SimulatedServer;
+import io.granary.node.endurance.feature.Pause;
 import io.granary.tools.cluster.NodeEntry;
 import java.io.IOException;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Something that goes wrong, and stays so until the operator acts.
@@ -43,7 +45,13 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
         /** All nodes have forgotten the owner of some slots without keys. */
         UNOWNED_SLOTS,
         /** A client has paused all commands for a while, or the writes for good. */
-        CLIENT_PAUSE
+        CLIENT_PAUSE,
+        /** As a partition, but a firewall refuses the connections. */
+        REJECTION,
+        /** A machine loses its power and boots. It refuses connections until the operator starts its node. */
+        BOOT,
+        /** A node starts from a snapshot of its folder that lacks the last writes. */
+        OLDER_FOLDER
     }
 
     static Fault random(RandomGenerator random) {
@@ -66,8 +74,14 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
             case LOST_SHARD -> site.shards().get(node % site.shards().size()).forEach(each -> site.lose(each, variant));
             case LOST_MAJORITY -> site.shards().stream().limit(Math.max(1, site.shards().size() - 1))
                     .forEach(shard -> site.lose(shard.getFirst(), variant));
-            case PARTITION -> (variant ? all : List.of(all.get((node + 1) % all.size()))).stream().filter(other -> other != server)
-                    .forEach(other -> site.cut(server, other));
+            case PARTITION -> separated(all, server).forEach(other -> site.cut(server, other));
+            case REJECTION -> separated(all, server).forEach(other -> site.reject(server, other));
+            case BOOT -> {
+                site.kill(server, true);
+                Pause.ms(variant ? 2L * site.nodeTimeoutMs() : 0);
+                server.host().boot();
+            }
+            case OLDER_FOLDER -> site.setBack(server, variant);
             case FULL_DISK -> (variant ? all : List.of(server)).forEach(each -> {
                 each.fullDisk(true);
                 tell(site, each, "BGSAVE");
@@ -85,6 +99,10 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
                 tell(site, server, "CLIENT", "PAUSE", variant ? ALL_COMMANDS_PAUSED_MS : WRITES_PAUSED_MS, variant ? "ALL" : "WRITE");
             }
         }
+    }
+
+    private Stream<SimulatedServer> separated(List<SimulatedServer> all, SimulatedServer server) {
+        return (variant ? all : List.of(all.get((node + 1) % all.size()))).stream().filter(other -> other != server);
     }
 
     private static void openSlot(Site site, boolean atBothEnds) {

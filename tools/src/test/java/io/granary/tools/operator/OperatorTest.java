@@ -13,6 +13,7 @@ import io.granary.slots.SlotSet;
 import io.granary.tools.granary.Run;
 import io.granary.tools.operator.Fault.Kind;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
@@ -31,14 +32,17 @@ class OperatorTest extends WithOperator {
     private static final int LONG_MS = 35_000;
 
     /** Seeds in a row take turns with the settings. */
-    @Simulated(seeds = 3)
+    @Simulated(seeds = 12)
     void theAdviceRepairsTheCluster() throws IOException {
         RandomGenerator random = new SplittableRandom(Simulation.seed());
-        List<Fault> faults = Stream.generate(() -> Fault.random(random)).limit(random.nextInt(1, FAULTS_MAX + 1)).toList();
+        // after another fault, the folder that is set back may have the only copy of a write
+        List<Fault> faults = Stream.generate(() -> Fault.random(random)).limit(random.nextInt(1, FAULTS_MAX + 1))
+                .sorted(Comparator.comparing(fault -> fault.kind() != Kind.OLDER_FOLDER)).toList();
         try (Site site = Site.random(folders, Setting.values()[Math.floorMod(Simulation.seed(), Setting.values().length)], random)) {
             site.form();
             Clients clients = new Clients(site);
             clients.fill();
+            site.takeSnapshots();
             for (Fault fault : Simulation.steps(faults)) {
                 clients.work(site.setting().keepsAllWrites());
                 Simulation.note(fault.toString());
@@ -50,6 +54,22 @@ class OperatorTest extends WithOperator {
             clients.requireWrites(operator.givenUp());
             Stream.of(Kind.values()).forEach(kind -> Simulation.count(kind.name(), faults.stream().anyMatch(fault -> fault.kind() == kind)));
             Simulation.count("a loss that a command has named", !operator.givenUp().isEmpty());
+        }
+    }
+
+    @Simulated
+    void refusedConnectionsAndAnOlderFolderCostNoWrite() throws IOException {
+        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+            Clients clients = new Clients(site);
+            clients.fill();
+            site.takeSnapshots();
+            clients.work(true);
+            for (Fault fault : List.of(
+                    new Fault(Kind.OLDER_FOLDER, 0, true, 0), new Fault(Kind.REJECTION, 2, false, 0), new Fault(Kind.BOOT, 4, true, 0))) {
+                fault.strike(site);
+                repair(site, clients, operator(site));
+            }
+            clients.requireWrites(SlotSet.EMPTY);
         }
     }
 

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import io.granary.node.embedded.NodePorts;
 import io.granary.node.endurance.SimulatedServer;
 import io.granary.node.simulation.Simulation;
+import io.granary.node.trial.FolderCopy;
 import io.granary.resp.Frame;
 import io.granary.slots.Slot;
 import io.granary.tools.client.Access;
@@ -37,6 +38,7 @@ final class Site implements AutoCloseable {
 
     private final Path folders;
     private final Setting setting;
+    private final String machines;
     private final int nodeTimeoutMs;
     private final List<String> directives = new ArrayList<>();
     /** The nodes of each shard at the beginning, the primary first. */
@@ -45,9 +47,16 @@ final class Site implements AutoCloseable {
     /** The machines whose nodes never return. An empty node may run there. */
     private final Set<SimulatedServer> lost = new LinkedHashSet<>();
     private final Set<SimulatedServer> paused = new LinkedHashSet<>();
+    private final Map<SimulatedServer, FolderCopy> snapshots = new LinkedHashMap<>();
 
     /** @param more directives of all nodes */
     Site(Path folders, Setting setting, int nodeTimeoutMs, int count, int replicas, List<String> more) throws IOException {
+        this(folders, setting, nodeTimeoutMs, count, replicas, more, "");
+    }
+
+    /** @param machines a letter for each node, its {@code machine-name}; later nodes get a name of their own. Empty for no names */
+    Site(Path folders, Setting setting, int nodeTimeoutMs, int count, int replicas, List<String> more, String machines) throws IOException {
+        this.machines = machines;
         this.folders = folders;
         this.setting = setting;
         this.nodeTimeoutMs = nodeTimeoutMs;
@@ -85,10 +94,21 @@ final class Site implements AutoCloseable {
         if (setting.hasZones()) {
             own.addAll(List.of("--availability-zone", zone));
         }
+        if (!machines.isEmpty()) {
+            own.addAll(List.of("--machine-name", machine(servers().size())));
+        }
         SimulatedServer server = new SimulatedServer(folders, own);
         standalonePorts.put(server, standalonePort);
         server.start();
         return server;
+    }
+
+    private String machine(int node) {
+        return node < machines.length() ? machines.substring(node, node + 1) : "new-" + node;
+    }
+
+    List<SimulatedServer> on(String machine) {
+        return servers().stream().filter(server -> machine(servers().indexOf(server)).equals(machine)).toList();
     }
 
     /** Forms the cluster, and waits until each replica is in sync. */
@@ -178,6 +198,21 @@ final class Site implements AutoCloseable {
         }
     }
 
+    /** No simulated node runs while the files are read, so each snapshot shows one moment. */
+    void takeSnapshots() {
+        servers().forEach(server -> snapshots.put(server, server.copyFolder()));
+    }
+
+    /** Starts a node from its snapshot. Only one node can, and only beside a replica: otherwise no copy of the last writes would remain. */
+    void setBack(SimulatedServer server, boolean withoutPower) {
+        if (snapshots.containsKey(server) && shards.getFirst().size() > 1) {
+            kill(server, withoutPower);
+            snapshots.get(server).restore();
+            snapshots.clear();
+            revive(server);
+        }
+    }
+
     boolean isLost(SimulatedServer server) {
         return lost.contains(server);
     }
@@ -206,11 +241,18 @@ final class Site implements AutoCloseable {
         other.host().cutTowards(one.host());
     }
 
+    void reject(SimulatedServer one, SimulatedServer other) {
+        one.host().rejectTowards(other.host());
+        other.host().rejectTowards(one.host());
+    }
+
     /** Repairs all links of a machine. */
     void reconnect(SimulatedServer server) {
         for (SimulatedServer other : servers()) {
             server.host().healTowards(other.host());
             other.host().healTowards(server.host());
+            server.host().admitTowards(other.host());
+            other.host().admitTowards(server.host());
         }
     }
 

@@ -48,7 +48,8 @@ abstract class WithOperator {
         long rounds = ROUNDS_MAX + site.servers().stream().filter(site::isLost).count();
         while (true) {
             Run status = truthfulStatus(site, clients, operator);
-            if (status.code() == 0 && claim(status.out()).equals(new Experience(0, 0, true)) && operator.ask("check").code() == 0) {
+            assertThat(status.code() != 0 || claim(status.out()).equals(new Experience(0, 0, true))).as("%s", status.out()).isTrue();
+            if (status.code() == 0 && operator.ask("check").code() == 0) {
                 return;
             }
             lines.add(status.out().lines().findFirst().orElseThrow());

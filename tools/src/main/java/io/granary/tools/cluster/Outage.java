@@ -1,0 +1,200 @@
+package io.granary.tools.cluster;
+
+import io.granary.gossip.ReplicaPriority;
+import io.granary.tools.cluster.NodePromise.Quorum;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What would happen if one node, machine or zone went silent now. The cluster goes on if most primaries with slots remain, because only
+ * they vote, and if each shard keeps enough nodes to have a primary and to confirm its writes.
+ */
+final class Outage {
+
+    private static final int VOTERS_LEAST = 3;
+
+    private final Survey survey;
+    private final FailureDomain domain;
+    private final String place;
+    private final List<NodeReport> voters;
+    private final Advice advice;
+
+    /** Why the cluster would not go on, and the next step against that. */
+    record Harm(String reason, String next) {}
+
+    /** @param place the name of what is lost */
+    Outage(Survey survey, FailureDomain domain, String place) {
+        this.survey = survey;
+        this.domain = domain;
+        this.place = place;
+        voters = survey.primaries().stream().filter(primary -> primary.self().slotCount() > 0).toList();
+        advice = new Advice(survey);
+    }
+
+    /** Empty if all slots would take writes again without an operator. */
+    Optional<Harm> harm() {
+        if (voters.size() < VOTERS_LEAST) {
+            return votersIn(place) == 0 ? Optional.empty() : Optional.of(tooFewVoters());
+        }
+        Set<String> shards = survey.answering().stream().filter(this::isLost)
+                .map(node -> node.isPrimary() ? node.id() : node.self().primaryId()).collect(Collectors.toSet());
+        Optional<Harm> harm = voters.stream().filter(primary -> shards.contains(primary.id()))
+                .flatMap(primary -> withoutSuccessor(primary).or(() -> withoutWrites(primary)).stream()).findFirst()
+                .or(this::withoutMajority);
+        if (survey.answering().stream().allMatch(this::isLost)) {
+            // other machines cannot reach the nodes of granary up
+            return harm.map(first -> new Harm("all nodes run there", !survey.caller().local() ? first.next
+                    : "For a cluster that does, start six empty nodes on three machines, and run " + survey.caller().program()
+                            + " create NEW-HOST:PORT... --replicas 1"));
+        }
+        return harm;
+    }
+
+    private boolean isLost(NodeReport node) {
+        return domain.of(node).equals(place);
+    }
+
+    private List<NodeReport> remaining(List<NodeReport> nodes) {
+        return nodes.stream().filter(node -> !isLost(node)).toList();
+    }
+
+    private String startWithout(String neighbour) {
+        boolean zones = domain == FailureDomain.ZONE || NodePromise.strongest(survey).quorum() == Quorum.ZONES;
+        return "Start an empty node" + (survey.caller().local() ? "" : (zones ? " in a zone" : " on a machine") + " without " + neighbour)
+                + ", and run ";
+    }
+
+    // ---- the votes ----
+
+    private Harm tooFewVoters() {
+        return new Harm("an automatic failover needs three primaries with slots, and the cluster has " + voters.size(),
+                survey.primaries().size() >= VOTERS_LEAST ? rebalance() : startWithout("a primary") + advice.addPrimary());
+    }
+
+    /** The switch may forbid to give slots to a primary without a replica. */
+    private String rebalance() {
+        ClusterPromise promise = new ClusterPromise(survey);
+        return survey.primaries().stream().filter(primary -> promise.refusedWrites(primary, survey.replicasOf(primary)).isPresent())
+                .findFirst().map(this::oneMoreReplica).orElse("Run " + survey.command("rebalance", "--use-empty-primaries"));
+    }
+
+    private long votersIn(String other) {
+        return voters.stream().filter(voter -> domain.of(voter).equals(other)).count();
+    }
+
+    private Optional<Harm> withoutMajority() {
+        if (2 * votersIn(place) < voters.size()) {
+            return Optional.empty();
+        }
+        NodeReport first = voters.stream().filter(this::isLost).findFirst().orElseThrow();
+        return Optional.of(new Harm(
+                "it has " + votersIn(place) + " of the " + voters.size() + " primaries, and a failover needs most of them",
+                relief().map(replica -> "Run " + survey.command("failover", replica.address().toString()))
+                        .orElse(startWithout("a primary") + advice.addReplica(first))));
+    }
+
+    /**
+     * The replica that should take over next. If the replicas of the lost primaries are in places without room for a further voter, a
+     * primary has to leave one of these first. So this is a breadth-first search for the nearest place with room.
+     */
+    private Optional<NodeReport> relief() {
+        List<String> full = new ArrayList<>(List.of(place));
+        for (int i = 0; i < full.size(); i++) {
+            for (NodeReport replica : successorsOfVotersIn(full.get(i))) {
+                String there = domain.of(replica);
+                if (2 * (votersIn(there) + 1) < voters.size()) {
+                    return Optional.of(replica);
+                }
+                if (!full.contains(there)) {
+                    full.add(there);
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private List<NodeReport> successorsOfVotersIn(String other) {
+        return voters.stream().filter(voter -> domain.of(voter).equals(other)).flatMap(voter -> survey.replicasOf(voter).stream())
+                .filter(replica -> replica.inStep() && replica.priority() != ReplicaPriority.NEVER && !abstains(replica))
+                .sorted(Comparator.comparingInt(NodeReport::priority)).toList();
+    }
+
+    // ---- one shard ----
+
+    /** The replicas that have the data, and that count for the quorum if there is one. */
+    private List<NodeReport> usable(NodeReport primary) {
+        return survey.replicasOf(primary).stream().filter(NodeReport::inStep)
+                .filter(replica -> ClusterPromise.counted(primary) < 0 || replica.info().number("write_quorum_counted") != 0).toList();
+    }
+
+    private static boolean abstains(NodeReport replica) {
+        return replica.self().flags().contains("nofailover");
+    }
+
+    private Optional<Harm> withoutSuccessor(NodeReport primary) {
+        if (!isLost(primary)) {
+            return Optional.empty();
+        }
+        List<NodeReport> left = remaining(usable(primary));
+        long counted = ClusterPromise.counted(primary);
+        if (left.isEmpty() || counted == 0) {
+            return Optional.of(new Harm(usable(primary).isEmpty() || counted == 0 ? "it has no replica that can take over"
+                    : primary.address() + " has no replica elsewhere that can take over", oneMoreReplica(primary)));
+        }
+        if (2L * left.size() <= counted) {
+            return Optional.of(new Harm("a successor of " + primary.address() + " must compare its data with most replicas, and only "
+                    + left.size() + " of " + counted + " would remain", oneMoreReplica(primary)));
+        }
+        // with a quorum, only the replica with the newest data may take over, and that can be each one
+        List<NodeReport> abstaining = left.stream().filter(Outage::abstains).toList();
+        return abstaining.stream().findFirst().filter(_ -> counted > 0 || abstaining.size() == left.size())
+                .map(replica -> new Harm("the replica " + replica.address() + " has cluster-replica-no-failover yes",
+                        "Run " + advice.only(replica, "CONFIG SET cluster-replica-no-failover no")));
+    }
+
+    private Optional<Harm> withoutWrites(NodeReport primary) {
+        NodePromise promise = NodePromise.of(primary).orElse(NodePromise.NONE);
+        List<NodeReport> left =
+                remaining(Stream.concat(Stream.of(primary), survey.replicasOf(primary).stream()).filter(NodeReport::inStep).toList());
+        String refusal = "the shard of " + primary.address() + " would refuse writes ";
+        if (promise.quorum() == Quorum.ZONES && left.stream().map(NodeReport::zone).distinct().count() < 2) {
+            return Optional.of(new Harm(refusal + "without a second zone", oneMoreReplica(primary)));
+        }
+        if (left.size() - 1 < replicasToWrite(primary)) {
+            return Optional.of(new Harm(refusal + "because of min-replicas-to-write", oneMoreReplica(primary)));
+        }
+        // a new primary begins by waiting for all replicas that its predecessor has counted
+        long counted = ClusterPromise.counted(primary);
+        if (!promise.exclusion() && remaining(usable(primary)).size() < (isLost(primary) ? counted : (counted + 1) / 2)) {
+            return Optional.of(new Harm(refusal + "while it waits for a silent replica",
+                    "Run " + survey.command("call", "CONFIG SET cluster-replica-exclusion yes")));
+        }
+        return Optional.empty();
+    }
+
+    /** Other servers and earlier releases only show whether there is such a limit. */
+    private static long replicasToWrite(NodeReport primary) {
+        return primary.info().number("min_slaves_good_slaves") < 0 ? 0 : Math.max(1, primary.info().number("min_replicas_to_write"));
+    }
+
+    /** The cheapest step towards a further replica. A former primary that is down does not show its shard. */
+    private String oneMoreReplica(NodeReport primary) {
+        List<NodeReport> down = survey.down().stream()
+                .filter(node -> node.hasEntry() && (node.isPrimary() || node.self().primaryId().equals(primary.id()))).toList();
+        if (!down.isEmpty()) {
+            return Phrases.capitalized(advice.start(down));
+        }
+        List<NodeReport> syncing = remaining(ClusterPromise.eligible(survey, primary)).stream()
+                .filter(replica -> !usable(primary).contains(replica)).toList();
+        if (!syncing.isEmpty()) {
+            return "Wait for the sync of " + Phrases.addresses(syncing);
+        }
+        return ReplicaExchange.plan(survey).stream().anyMatch(exchange -> exchange.primaryOfOther().equals(primary))
+                ? "Run " + survey.command("rebalance", "--zones") : startWithout("a node of this shard") + advice.addReplica(primary);
+    }
+}

@@ -1,0 +1,51 @@
+package io.granary.tools.operator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.granary.node.endurance.SimulatedServer;
+import io.granary.node.endurance.feature.Pause;
+import io.granary.node.simulation.Simulated;
+import io.granary.slots.Slot;
+import io.granary.slots.SlotSet;
+import java.io.IOException;
+
+/** A primary has started from an older folder while its replica is away. {@code status} names both ways out, and each one works. */
+class WaitingPrimaryTest extends WithOperator {
+
+    /** Returns the absent replica. */
+    private static SimulatedServer letPrimaryWait(Site site, Clients clients) throws IOException {
+        SimulatedServer replica = site.shards().getLast().getLast();
+        clients.fill();
+        site.takeSnapshots();
+        clients.work(true);
+        site.kill(replica, true);
+        site.setBack(site.shards().getLast().getFirst(), true);
+        replica.host().boot();
+        Pause.ms(3L * NODE_TIMEOUT_MS);
+        assertThat(operator(site).ask("status").out().lines().findFirst().orElseThrow()).contains("may have more data")
+                .containsPattern("Start " + replica.address() + "; if it is lost for good, run granary del-node \\S+ " + replica.address());
+        return replica;
+    }
+
+    @Simulated
+    void theReplicaReturnsWithAllWrites() throws IOException {
+        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+            Clients clients = new Clients(site);
+            letPrimaryWait(site, clients);
+            repair(site, clients, operator(site));
+            clients.requireWrites(SlotSet.EMPTY);
+        }
+    }
+
+    @Simulated
+    void theCommandThatGivesUpTheReplicaStatesTheLossAndAsks() throws IOException {
+        try (Site site = formed(Setting.PROMISE_ON_DISK, 3, 1)) {
+            Clients clients = new Clients(site);
+            site.lose(letPrimaryWait(site, clients), false);
+            Operator operator = operator(site);
+            repair(site, clients, operator);
+            assertThat(operator.givenUp().size()).isEqualTo(Slot.COUNT - site.firstSlot(2));
+            clients.requireWrites(operator.givenUp());
+        }
+    }
+}
