@@ -64,6 +64,9 @@ public record BusHeader(
     /** The sender tells a node the owners that it has missed, in a cluster of any size. Release 0.3 does so up to 25 primaries. */
     public static final int COMPARES_OWNERS = 1 << 24;
 
+    /** The sender has started again, and does not know yet whether its nodes file is its last one. */
+    public static final int RECALLS = 1 << 25;
+
     /**
      * Data that Granary nodes exchange in header bytes that Redis and Valkey leave zero and do not read. {@code boot} is a
      * random number of the process. Two messages with the same {@code boot} are ordered by {@code sequence}.

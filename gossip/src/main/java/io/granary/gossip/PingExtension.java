@@ -1,5 +1,6 @@
 package io.granary.gossip;
 
+import io.granary.slots.SlotSet;
 import java.util.List;
 
 /** The extensions of a heartbeat: facts about its sender that the fixed header does not contain. */
@@ -31,6 +32,9 @@ public sealed interface PingExtension {
     record KnownClaims(List<Long> fingerprints) implements OfOwners {
         public static final KnownClaims NONE = new KnownClaims(List.of());
     }
+
+    /** The last known claim of the receiver, which {@linkplain BusHeader#RECALLS may have forgotten it}. */
+    record ReturnedClaim(String shard, long configEpoch, SlotSet slots) implements OfOwners {}
 
     /** 40 hexadecimal digits. */
     record ShardId(String id) implements PingExtension {}

@@ -50,18 +50,22 @@ public final class Epochs {
      * take too long. Two nodes may take the same epoch at once. {@link #partFrom} then separates them.
      */
     public boolean bump() {
-        if (state.handOver.epochBound) {
+        if (!mayBump()) {
             return false;
         }
-        long greatest = Math.max(state.currentEpoch, state.greatestConfigEpoch());
-        if (state.myself.configEpoch != 0 && state.myself.configEpoch == greatest) {
-            return false;
-        }
-        state.currentEpoch = greatest + 1;
+        state.currentEpoch = greatest() + 1;
         state.myself.configEpoch = state.currentEpoch;
         state.notice("New configEpoch set to " + state.myself.configEpoch);
         state.changedDurably();
         return true;
+    }
+
+    boolean mayBump() {
+        return !state.handOver.epochBound && (state.myself.configEpoch == 0 || state.myself.configEpoch != greatest());
+    }
+
+    private long greatest() {
+        return Math.max(state.currentEpoch, state.greatestConfigEpoch());
     }
 
     /** A save begins that holds this node's epoch. */

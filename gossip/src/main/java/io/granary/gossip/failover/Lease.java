@@ -164,7 +164,7 @@ public final class Lease {
         if (state.failover.pausedOffset >= 0) {
             return toldMs;
         }
-        if (state.data.behind) {
+        if (state.data.behind || state.recalls()) {
             return Long.MIN_VALUE;
         }
         if (UnresolvedElections.bars(me, me.configEpoch) && me.contestedEpoch != agreedEpoch) {

@@ -113,7 +113,7 @@ public final class OwnRole {
             forkKnown = true;
             forkedAt = forkOf(me.primary);
         }
-        if (state.data.newcomer && (inStep || !me.isReplica())) {
+        if (state.data.newcomer && (me.isReplica() ? inStep : !state.data.behind && !state.recalls())) {
             state.data.newcomer = false;
             state.changedSoft();
         }
@@ -236,9 +236,12 @@ public final class OwnRole {
         return keepsNoOthers ? state.successorOf(former, former.configEpoch + 1) : null;
     }
 
-    /** Reports a promotion of this node. To be called before the view is updated. */
+    /**
+     * Reports a promotion of this node. To be called before the view is updated. A primary that was a replica in its nodes file waits until
+     * it may serve, because a promotion makes its data the latest history.
+     */
     public void tellPromotion() {
-        if (told != null && state.myself.isPrimary()) {
+        if (told != null && state.myself.isPrimary() && !state.data.behind) {
             told = null;
             state.out.add(new Output.Promote(state.myself.configEpoch));
         }

@@ -84,6 +84,7 @@ public final class Promises {
                 && !UnresolvedElections.bars(primary, ping.configEpoch())
                 && unresolved.mayGiveWord()
                 && !state.handOver.abstains
+                && !state.recalls()
                 && ownsWhatItClaims(primary, ping);
         if (!given) {
             return 0;
@@ -124,8 +125,11 @@ public final class Promises {
      * to the primary does not forbid the vote if the candidate will wait until the primary has paused its writes.
      */
     boolean forbid(Node candidate, BusHeader request) {
+        if (state.recalls() || state.nowMs <= voterSinceMs + 2 * longestMs(state)) {
+            return true;
+        }
         // no voter confirms the claim of a node that is behind, so only its replica can continue that claim
-        if (state.nowMs <= voterSinceMs + 2 * longestMs(state) || state.handOver.abstains && candidate.primary != state.myself) {
+        if (state.handOver.abstains && candidate.primary != state.myself) {
             return true;
         }
         Node primary = candidate.primary;

@@ -173,7 +173,7 @@ public final class StepDown {
             state.myself.historyEpoch = ReplicationStatus.NO_EPOCH;
         } else if (state.data.behind && state.myself.isReplica()) {
             end();
-        } else if (state.data.behind && !leadsData()) {
+        } else if (state.data.behind && !leadsData() && !state.recalls()) {
             serve();
         } else if (state.data.behind && heard.stream().anyMatch(this::canReplace)) {
             messages.admitFailure();
@@ -211,7 +211,7 @@ public final class StepDown {
     }
 
     private boolean mayServe() {
-        return awaited().isEmpty() && (!keepsAllWrites() || hasAnswers());
+        return !state.recalls() && awaited().isEmpty() && (!keepsAllWrites() || hasAnswers());
     }
 
     /** Whether a majority of the voters has answered. The only voter needs the answer of another node, unless all have failed. */

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * of the target could have won with them. If the target owns them, this node asks the primary of the target's shard.
  *
  * <p>CLAIMS. A node that is elected in the target's place with the slots keeps them, as it keeps all other slots. It cannot know whether
- * the target was sure. So it continues the claim in its own epoch, and writes when it is sure in the same way.
+ * the target was sure. So it continues the claim in its own epoch, and writes when it is sure in the same way. So does a target
+ * whose nodes file lacked the claim.
  */
 final class HandOverRecovery {
 
@@ -71,16 +72,16 @@ final class HandOverRecovery {
 
     /** To be called after every input, as a primary. */
     void step() {
+        if (!state.handOver.regained.isEmpty()) {
+            List<SlotGrant> toMe = known.stored().stream().filter(grant -> grant.target().equals(state.myself.id)).toList();
+            continueClaims(toMe, state.handOver.regained);
+            state.handOver.regained = SlotSet.EMPTY;
+        }
         if (!state.failover.elected) {
             return;
         }
         state.failover.elected = false;
-        SlotSet mine = state.myself.slots();
-        for (SlotGrant grant : known.toMyShard()) {
-            if (mine.containsAll(grant.slots())) {
-                claims.add(new OpenHandOver(Stage.CLAIM, grant.job(), grant.slots(), grant.holder(), grant.epoch()));
-            }
-        }
+        continueClaims(known.toMyShard(), state.myself.slots());
         for (SlotGrant grant : known.inherit()) {
             if (!grants.haveComeBack(grant.slots())) {
                 state.notice("My predecessor may have granted slots " + grant.slots() + " to " + grant.target());
@@ -88,5 +89,13 @@ final class HandOverRecovery {
             }
         }
         state.changedDurably();
+    }
+
+    private void continueClaims(List<SlotGrant> granted, SlotSet mine) {
+        for (SlotGrant grant : granted) {
+            if (mine.containsAll(grant.slots())) {
+                claims.add(new OpenHandOver(Stage.CLAIM, grant.job(), grant.slots(), grant.holder(), grant.epoch()));
+            }
+        }
     }
 }

@@ -12,13 +12,16 @@ import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.failover.Election;
+import io.granary.gossip.failover.EpochOrders;
 import io.granary.gossip.failover.Epochs;
 import io.granary.gossip.failover.FailoverOrders;
 import io.granary.gossip.failover.FailoverSafety;
 import io.granary.gossip.failover.HigherEpoch;
 import io.granary.gossip.failover.ManualFailover;
 import io.granary.gossip.failover.OwnRole;
+import io.granary.gossip.failover.Recall;
 import io.granary.gossip.failover.ReplicaMigration;
+import io.granary.gossip.failover.ShardSplit;
 import io.granary.gossip.failover.UnresolvedElections;
 import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.members.Calm;
@@ -38,6 +41,7 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Link;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
+import io.granary.gossip.state.OwnMemory;
 import io.granary.gossip.state.RemoteGrants;
 import java.util.HashMap;
 import java.util.List;
@@ -61,6 +65,9 @@ public final class Gossip {
     private final ManualFailover manual;
     private final OwnRole role;
     private final Election election;
+    private final Recall recall;
+    private final ShardSplit split;
+    private final EpochOrders epochOrders;
     private final ReplicaMigration migration;
     private final ClusterHealth health;
     private final Epochs epochs;
@@ -118,6 +125,9 @@ public final class Gossip {
         this.role = new OwnRole(state, messages, manual);
         RemoteGrants known = new RemoteGrants(state);
         this.safety = new FailoverSafety(state, messages, known, higher);
+        this.recall = new Recall(state, messages, known, role, safety.stepDown());
+        this.split = new ShardSplit(state, messages);
+        this.epochOrders = new EpochOrders(state, epochs, higher);
         this.election = new Election(state, messages, manual, role, safety.unresolved());
         this.migration = new ReplicaMigration(state, role);
         this.unconfirmed = new UnconfirmedClaims(state, messages, safety.unresolved());
@@ -134,7 +144,7 @@ public final class Gossip {
                 state, messages, role, safety.unresolved(), higher, safety.reelection(), known);
         this.reception = new Reception(
                 state, links, messages, membership, failures, rollCall, claims, epochs, safety.votes(), election, manual,
-                safety, handOver, blacklist, known);
+                safety, handOver, blacklist, known, recall);
         this.operators = new Operators(
                 state, links, messages, membership, failures, epochs,
                 new FailoverOrders(state, role, manual, epochs), blacklist, ignoredClaims,
@@ -153,16 +163,17 @@ public final class Gossip {
         return state.data.behind;
     }
 
-    /** Whether no replica may copy this primary before {@link Output.ServeBehind}. */
+    /** Whether no replica may copy this node yet. Even a replica may learn that it has become a primary since its nodes file. */
     public boolean doubtsData() {
-        return safety.stepDown().doubts();
+        return safety.stepDown().doubts() || state.memory != OwnMemory.TRUSTED;
     }
 
     /** What keeps this node from serving, voting or being elected now. */
     public Hindrances hindrances() {
         Node me = state.myself;
         return new Hindrances(
-                isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(), health.confirming(),
+                isBehind(), safety.stepDown().awaited().stream().map(node -> node.id).toList(),
+                health.confirming() || me.isVoter() && state.recalls(),
                 me.isVoter() && UnresolvedElections.bars(me, me.configEpoch), election.hindrance(), safety.exclusionRefusal(),
                 Objects.requireNonNullElse(state.out.failure(), ""), handOver.undecided());
     }
@@ -246,7 +257,9 @@ public final class Gossip {
         role.yieldToLaterHistories();
         safety.step();
         election.step();
+        recall.step();
         handOver.step();
+        epochOrders.step();
         unconfirmed.step();
         operators.step();
         failures.step();
@@ -256,6 +269,8 @@ public final class Gossip {
     private void asked(long number, OperatorRequest request) {
         if (request instanceof OperatorRequest.HandOverStep step) {
             handOver.asked(number, step);
+        } else if (request instanceof OperatorRequest.BumpEpoch && epochOrders.needMajority()) {
+            epochOrders.bump(number);
         } else {
             operators.asked(number, request);
         }
@@ -314,6 +329,7 @@ public final class Gossip {
             node.pingSentMs = node.pingSentMs == 0 ? 0 : state.nowMs;
             node.pongReceivedMs = node.pongReceivedMs == 0 ? 0 : state.nowMs;
         }
+        recall.begin();
         safety.unresolved().started();
         unconfirmed.started();
         if (loaded == null) {
@@ -324,7 +340,7 @@ public final class Gossip {
         if (loaded != null && loaded.previousGeneration()) {
             state.warning("The previous generation of the nodes file may lack a vote: none are given for a while");
             safety.votes().mayHaveForgotten();
-            mayHaveLostEpoch = state.myself.isVoter();
+            mayHaveLostEpoch = state.myself.isVoter() && !state.recalls();
         }
         if (state.myself.isVoter()) {
             health.doubt();
@@ -369,7 +385,9 @@ public final class Gossip {
         pinging.tick(second);
         rollCall.tick();
         failures.tick();
+        recall.tick();
         safety.tick();
+        split.tick();
         manual.tick();
         migration.tick();
         handOver.tick();

@@ -15,6 +15,7 @@ import io.granary.gossip.failover.Election;
 import io.granary.gossip.failover.Epochs;
 import io.granary.gossip.failover.FailoverSafety;
 import io.granary.gossip.failover.ManualFailover;
+import io.granary.gossip.failover.Recall;
 import io.granary.gossip.failover.Votes;
 import io.granary.gossip.handover.HandOver;
 import io.granary.gossip.members.FailureDetector;
@@ -56,6 +57,7 @@ final class Reception {
     private final HandOver handOver;
     private final Blacklist blacklist;
     private final RemoteGrants grants;
+    private final Recall recall;
     private final OwnerComparison comparison;
 
     Reception(
@@ -73,7 +75,8 @@ final class Reception {
             FailoverSafety safety,
             HandOver handOver,
             Blacklist blacklist,
-            RemoteGrants grants) {
+            RemoteGrants grants,
+            Recall recall) {
         this.state = state;
         this.links = links;
         this.messages = messages;
@@ -89,6 +92,7 @@ final class Reception {
         this.handOver = handOver;
         this.blacklist = blacklist;
         this.grants = grants;
+        this.recall = recall;
         this.comparison = new OwnerComparison(state, messages);
     }
 
@@ -110,10 +114,14 @@ final class Reception {
     private void fromMember(Link link, Node sender, BusMessage message) {
         sender.dataReceivedMs = state.nowMs;
         links.signOfLife(sender);
-        boolean news = isNews(sender, link, message.header());
-        // Epochs only grow, so an old message does no harm here. A request for votes waits for the disk and may arrive after
-        // newer messages. It needs its epoch to count.
-        epochs.heard(sender, message.header());
+        boolean believed = !recall.mayHaveForgotten(sender, message.header());
+        boolean news = isNews(sender, link, message.header()) && believed;
+        recall.heard(link, sender, message);
+        if (believed) {
+            // Epochs only grow, so an old message does no harm here. A request for votes waits for the disk and may arrive after
+            // newer messages. It needs its epoch to count.
+            epochs.heard(sender, message.header());
+        }
         if (news) {
             sender.historyEpoch = historyEpoch(sender, message);
             sender.offset = message.header().offset();
@@ -350,7 +358,7 @@ final class Reception {
                 told.add(grant);
             }
         }
-        grants.heard(sender, heartbeat.header(), told, news);
+        grants.heard(sender, heartbeat.header(), told, news && !recall.mayLackGrants(heartbeat.header()));
     }
 
     /**

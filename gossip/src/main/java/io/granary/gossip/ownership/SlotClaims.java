@@ -202,7 +202,7 @@ public final class SlotClaims {
             return;
         }
         boolean sameShard = claimer.shard().equals(mine.shard());
-        if (sameShard || state.handOver.kept.isEmpty() && !state.open.mayHaveKeys()) {
+        if (sameShard || state.handOver.kept.isEmpty() && !state.open.mayHaveKeys() && !(mine == state.myself && state.recalls())) {
             role.followSuccessor(claimer);
         } else if (mine == state.myself) {
             // The slots may still come back, or keys are left. The replicas wait, too, and then go where this node goes.
@@ -342,7 +342,7 @@ public final class SlotClaims {
      * told that it owns them in this epoch.
      */
     private void newEpoch(Node primary, BusHeader header) {
-        if (header.configEpoch() > primary.configEpoch) {
+        if (header.configEpoch() > primary.configEpoch && primary != state.myself) {
             primary.configEpoch = header.configEpoch();
             state.abandon(primary.slots().minus(header.slots()), true);
         }

@@ -50,6 +50,8 @@ public final class ClusterState {
     /** The config epoch of this node that is stored on disk. Other nodes are told only this one. */
     public long storedConfigEpoch;
 
+    public OwnMemory memory = OwnMemory.TRUSTED;
+
     /** The epoch of the last vote granted. */
     public long lastVoteEpoch;
 
@@ -273,6 +275,11 @@ public final class ClusterState {
             greatest = Math.max(greatest, node.configEpoch);
         }
         return greatest;
+    }
+
+    /** See {@link OwnMemory#RECALLING}. */
+    public boolean recalls() {
+        return memory == OwnMemory.RECALLING;
     }
 
     public int quorum() {

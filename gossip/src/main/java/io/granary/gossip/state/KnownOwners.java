@@ -18,8 +18,8 @@ import java.util.stream.Stream;
  *
  * <p>THE RULE. A question to a voter has a digest of the shards that vote. If the voter knows other shards, it neither promises nor
  * confirms. The node then asks again, with a fingerprint of each claim that it knows. The voter sends an UPDATE for each other claim before
- * it answers. So the node counts the answer only when it knows what the voter knows. A candidate always sends its fingerprints, and so does
- * a primary whose claim changes the set of voters.
+ * it answers. So the node counts the answer only when it knows what the voter knows. A candidate always sends its fingerprints, and so do
+ * a primary whose claim changes the set of voters, and a node that may have started from an older file.
  *
  * <p>Digests and fingerprints are part of the protocol: all releases must compute the same ones.
  */
@@ -40,12 +40,12 @@ public final class KnownOwners {
 
     /** What a ping to a node says about the owners. {@code sure}: the ping asks for a confirmation. */
     List<PingExtension> ofPing(Node receiver, boolean sure) {
-        if (!receiver.comparesOwners || !sure && !(receiver.isVoter() && state.myself.isVoter())) {
+        if (!receiver.comparesOwners || !sure && !state.recalls() && !(receiver.isVoter() && state.myself.isVoter())) {
             return List.of();
         }
         // While a large cluster forms, all nodes know different voters, and none needs a lease.
         boolean needsAnswer = sure || state.downReason.isEmpty() || state.size() <= ALL_TOLD_MOST;
-        boolean compares = sure && state.handOver.changesVoters || needsAnswer && knowsOtherVoters(receiver);
+        boolean compares = state.recalls() || sure && state.handOver.changesVoters || needsAnswer && knowsOtherVoters(receiver);
         return compares ? List.of(votingShards(), claims()) : List.of(votingShards());
     }
 

@@ -286,6 +286,25 @@ public final class Messages {
         return !owners.isEmpty();
     }
 
+    /** Tells a node its own claim. */
+    public void returnClaim(Link link, Node owner) {
+        PingExtension claim = new PingExtension.ReturnedClaim(owner.shard(), owner.configEpoch, claimsOf(owner));
+        sender.send(link, new BusMessage.Heartbeat(MessageType.PONG, headers.next(), List.of(), List.of(claim)));
+    }
+
+    /** Tells a node some grants at once, if there are any. */
+    public void tellGrants(Link link, List<SlotGrant> grants) {
+        if (!grants.isEmpty()) {
+            sender.send(link, new BusMessage.Heartbeat(MessageType.PONG, headers.next(), List.of(), withGrants(link, grants)));
+        }
+    }
+
+    private List<PingExtension> withGrants(Link link, List<SlotGrant> grants) {
+        List<PingExtension> told = new ArrayList<>(extensions.of(link));
+        grants.stream().filter(grant -> !grant.holder().equals(state.myself.id)).map(PingExtension.Granted::new).forEach(told::add);
+        return told;
+    }
+
     /** As {@link #update}, once that is on disk. */
     public void updateAfterSave(Link link, Node owner) {
         sender.sendAfterSave(
@@ -334,12 +353,7 @@ public final class Messages {
     public void vote(Link link, List<SlotGrant> grants) {
         List<GossipEntry> unresolved = gossip.contested(link.node);
         if (!unresolved.isEmpty() || !grants.isEmpty()) {
-            List<PingExtension> told = new ArrayList<>();
-            if (!grants.isEmpty()) {
-                told.addAll(extensions.of(link));
-                grants.stream().filter(grant -> !grant.holder().equals(state.myself.id))
-                        .forEach(grant -> told.add(new PingExtension.Granted(grant)));
-            }
+            List<PingExtension> told = grants.isEmpty() ? List.of() : withGrants(link, grants);
             sender.sendAfterSave(
                     link, new BusMessage.Heartbeat(MessageType.PONG, headers.nextAfterSave(0), unresolved, told));
         }

@@ -42,6 +42,9 @@ public final class OwnHandOver {
      */
     public SlotSet claimed = SlotSet.EMPTY;
 
+    /** Slots that the nodes file of this node lacked, until their open claims are continued. */
+    public SlotSet regained = SlotSet.EMPTY;
+
     /** Slots whose keys are kept though another node may own them. */
     public SlotSet kept = SlotSet.EMPTY;
 

@@ -50,10 +50,10 @@ public final class RemoteGrants {
     /**
      * A member has sent its names and these grants. The grants may be its own or those of others.
      *
-     * @param news whether this is the newest message of the sender so far
+     * @param current whether this is the newest message of the sender so far, and the sender remembers all its grants
      */
-    public void heard(Node sender, BusHeader header, List<SlotGrant> told, boolean news) {
-        if (news && !byJob.isEmpty() && byJob.values().removeIf(grant -> !told.contains(grant) && speaksFor(grant, sender, header))) {
+    public void heard(Node sender, BusHeader header, List<SlotGrant> told, boolean current) {
+        if (current && !byJob.isEmpty() && byJob.values().removeIf(grant -> !told.contains(grant) && speaksFor(grant, sender, header))) {
             state.changedSoft();
         }
         for (SlotGrant grant : told) {

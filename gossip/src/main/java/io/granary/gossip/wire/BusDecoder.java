@@ -272,6 +272,11 @@ public final class BusDecoder {
                 atLeast(Long.BYTES, from, to);
                 return new PingExtension.HistoryEpoch(Math.max(ReplicationStatus.NO_EPOCH, in.getLong(from)));
             }
+            case BusLayout.RETURNED_CLAIM -> {
+                atLeast(BusLayout.RETURNED_CLAIM_BYTES, from, to);
+                return new PingExtension.ReturnedClaim(
+                        id(in, from).hex(), epoch(in, from + NodeId.LENGTH), SlotSet.read(in, from + BusLayout.RETURNED_SLOTS_AT));
+            }
             case BusLayout.GRANTED -> {
                 atLeast(BusLayout.GRANTED_BYTES, from, to);
                 SlotGrant grant = new SlotGrant(

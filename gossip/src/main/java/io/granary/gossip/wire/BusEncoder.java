@@ -83,6 +83,7 @@ public final class BusEncoder {
             case PingExtension.KnownClaims claims -> Long.BYTES * claims.fingerprints().size();
             case PingExtension.ShardMember _ -> NodeId.LENGTH;
             case PingExtension.HistoryEpoch _ -> Long.BYTES;
+            case PingExtension.ReturnedClaim _ -> BusLayout.RETURNED_CLAIM_BYTES;
             case PingExtension.Granted _ -> BusLayout.GRANTED_BYTES;
             case PingExtension.EventInterest interest -> Integer.BYTES + interest.names().length();
             case PingExtension.SharedVersion shared -> Integer.BYTES + shared.version().length();
@@ -170,12 +171,19 @@ public final class BusEncoder {
                 case PingExtension.KnownClaims claims -> claims.fingerprints().forEach(out::putLong);
                 case PingExtension.ShardMember(NodeId id) -> putText(out, id.hex());
                 case PingExtension.HistoryEpoch(long epoch) -> out.putLong(epoch);
+                case PingExtension.ReturnedClaim claim -> putClaim(out, claim);
                 case PingExtension.Granted(SlotGrant grant) -> putGrant(out, grant);
                 case PingExtension.EventInterest(String names) -> putText(out.putInt(names.length()), names);
                 case PingExtension.SharedVersion(String version) -> putText(out.putInt(version.length()), version);
             }
             out.position(start + length);
         }
+    }
+
+    private static void putClaim(ByteBuffer out, PingExtension.ReturnedClaim claim) {
+        putText(out, claim.shard());
+        out.putLong(claim.configEpoch());
+        claim.slots().write(out, out.position());
     }
 
     private static void putGrant(ByteBuffer out, SlotGrant grant) {
@@ -212,6 +220,7 @@ public final class BusEncoder {
             case PingExtension.KnownClaims _ -> BusLayout.KNOWN_CLAIMS;
             case PingExtension.ShardMember _ -> BusLayout.SHARD_MEMBER;
             case PingExtension.HistoryEpoch _ -> BusLayout.HISTORY_EPOCH;
+            case PingExtension.ReturnedClaim _ -> BusLayout.RETURNED_CLAIM;
             case PingExtension.Granted _ -> BusLayout.GRANTED;
             case PingExtension.EventInterest _ -> BusLayout.EVENT_INTEREST;
             case PingExtension.SharedVersion _ -> BusLayout.SHARED_VERSION;

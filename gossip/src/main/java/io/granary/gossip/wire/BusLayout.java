@@ -131,6 +131,12 @@ final class BusLayout {
     /** The extension contains fingerprints of 8 bytes each. */
     static final int KNOWN_CLAIMS = 0x4781;
 
+    /** The extension contains a shard ID, an epoch in 8 bytes, and slots as in the header. */
+    static final int RETURNED_CLAIM = 0x4782;
+
+    static final int RETURNED_SLOTS_AT = 48;
+    static final int RETURNED_CLAIM_BYTES = RETURNED_SLOTS_AT + 2048;
+
     static final int FORGOTTEN_NODE_BYTES = 48;
     static final int SHARD_ID_BYTES = 40;
 

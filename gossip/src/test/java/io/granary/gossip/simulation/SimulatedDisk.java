@@ -26,6 +26,7 @@ final class SimulatedDisk {
     /** The text that was written but not synced; null if there is none. */
     private String written;
     private boolean owed;
+    private boolean replaced;
     private Save writing;
     private Save waiting;
     private int powerCuts;
@@ -53,6 +54,11 @@ final class SimulatedDisk {
     /** An operator replaces the file. */
     void content(String text) {
         durable = text;
+        replaced = true;
+    }
+
+    boolean wasReplaced() {
+        return replaced;
     }
 
     void save(Output.Save wanted, Outcome outcome) {

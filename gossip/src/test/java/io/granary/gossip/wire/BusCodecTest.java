@@ -71,6 +71,7 @@ final class BusCodecTest {
                         new PingExtension.EventInterest("c\0\1\0p\u00ff"),
                         new PingExtension.SharedVersion("c0ffee"),
                         new PingExtension.VotingShards(-7),
+                        new PingExtension.ReturnedClaim("ab".repeat(20), 9, SlotSet.of(16_383)),
                         new PingExtension.KnownClaims(List.of(1L, Long.MIN_VALUE)),
                         new PingExtension.Granted(new SlotGrant(ONE, THREE.hex(), TWO, 11, SlotSet.of(0, 16383))))),
                 new BusMessage.Fail(header, TWO),

@@ -176,7 +176,6 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
     @Override
     public void follow(NodeId primary, String host, int port) {
         endLease();
-        replicas.refuseSyncs(Refused.NONE);
         turns.incrementAndGet();
         roles.execute(() -> {
             try {
@@ -299,7 +298,7 @@ public final class ClusterReplication implements ReplicationOrders, SlotReplicas
 
     @Override
     public void admitReplicas() {
-        replicas.refuseSyncs(Refused.NONE);
+        roles.execute(() -> replicas.refuseSyncs(Refused.NONE));
     }
 
     @Override

@@ -86,6 +86,8 @@ public final class GossipDriver {
     private final LeaseDemand leaseDemand;
     private @Nullable Future<?> ticking;
     private @Nullable Future<?> awaiting;
+    /** Whether no replica may sync, because the machine doubts the data with which this node has started. */
+    private boolean refusesReplicas;
     private long lastQuestion;
     private long nodeTimeoutMs;
     /** The state of replication that the machine knows. */
@@ -157,10 +159,8 @@ public final class GossipDriver {
                 handle(new Input.Started());
                 boolean behind = replication.startedBehind();
                 handle(new Input.Replicated(replication.status()));
+                refusesReplicas = true;
                 handle(behind ? new Input.StartedBehind() : new Input.StartedWhole());
-                if (!loaded.doubtsData()) {
-                    replication.admitReplicas();
-                }
                 // not before: what a peer says is for a machine that knows itself
                 bus.letIn();
                 scheduleTick(TICK_MS);
@@ -427,6 +427,10 @@ public final class GossipDriver {
             }
             outputs.forEach(this::noteLostSlots);
             outputs.forEach(this::carryOut);
+        }
+        if (refusesReplicas && machine != null && !machine.doubtsData()) {
+            refusesReplicas = false;
+            replication.admitReplicas();
         }
         if (rare && machine != null) {
             tickWithin(machine.tickMs());
