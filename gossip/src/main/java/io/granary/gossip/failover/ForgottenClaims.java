@@ -58,7 +58,7 @@ final class ForgottenClaims {
             return;
         }
         state.warning("The nodes file is older than my claim of slots " + slots + " in epoch " + epoch
-                + ". I take the claim up again, and neither serve nor vote before half of all masters have answered");
+                + ". I take the claim up again, and neither serve nor vote before most other masters have answered");
         if (epoch > me.configEpoch || me.isReplica()) {
             // in the later epoch, a claim of slots that this node has given away would beat that of their owner
             state.release(me.slots().minus(slots));

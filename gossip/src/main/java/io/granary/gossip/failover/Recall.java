@@ -25,9 +25,9 @@ import java.util.Set;
  * does. A node that knows a later claim of the asker returns that claim ({@link ForgottenClaims}), and does not believe what the asker
  * says of itself meanwhile.
  *
- * <p>WHEN IT ENDS. Each decision is known to a majority. So the node needs the answer of another member of each majority. With three
- * voters, these are both others. But a node that has merely crashed must be able to vote while one of them is lost. So a majority is enough
- * after a short wait for the rest, unless the file has proven to be old.
+ * <p>WHEN IT ENDS. Each decision is known to at least half of the voters. So the node needs the answers of a majority without itself. With
+ * three voters, these are both others. But a node that has merely crashed must be able to vote while one of them is lost. So it counts
+ * itself after a short wait for the rest, unless its file has proven to be old.
  */
 public final class Recall {
     /** The longest wait for further voters, from the moment when a majority has answered. It is at most the node timeout. */
@@ -149,7 +149,7 @@ public final class Recall {
         List<Node> voters = others().stream().filter(Node::isVoter).toList();
         long witnesses = voters.stream()
                 .filter(voter -> reliable.contains(voter) && !UnresolvedElections.bars(voter, voter.configEpoch)).count();
-        if (voters.isEmpty() ? answered.containsAll(others()) : answered.containsAll(voters) || witnesses > state.size() - state.quorum()) {
+        if (voters.isEmpty() ? answered.containsAll(others()) : answered.containsAll(voters) || witnesses >= state.quorum()) {
             return true;
         }
         long missing = voters.stream().filter(voter -> !answered.contains(voter)).count();

@@ -33,15 +33,20 @@ final class ExclusionSimulationTest {
         return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
     }
 
+    static LongStream seedsWithManyPrimaries() {
+        return LongStream.concat(seeds(), LongStream.of(Simulation.MANY_PRIMARIES)).distinct();
+    }
+
     /** Safety must not depend on the verdict that a replica is silent, so some primaries reach it far too early. */
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seeds")
+    @MethodSource("seedsWithManyPrimaries")
     @Tag("system")
     void noElectedReplicaLacksAnAcknowledgedWrite(long seed) {
         simulation = new Simulation(seed);
         long nodeTimeoutMs = 500L << simulation.random().nextInt(3);
         boolean large = simulation.random().nextInt(3) == 0;
-        start(large ? 5 : 3, large ? 1 : 1 + simulation.random().nextInt(3), nodeTimeoutMs, 1 + simulation.random().nextLong(nodeTimeoutMs));
+        int shards = simulation.playsManyPrimaries() ? Simulation.MANY_PRIMARIES : large ? 5 : 3;
+        start(shards, shards > 3 ? 1 : 1 + simulation.random().nextInt(3), nodeTimeoutMs, 1 + simulation.random().nextLong(nodeTimeoutMs));
         FailoverChaos chaos = new FailoverChaos(simulation, nodeTimeoutMs);
         chaos.neverForce();
         chaos.badWires();

@@ -35,8 +35,9 @@ final class HandOverSimulationTest {
     void slotsMoveWholeOrNotAtAll(long seed) {
         Simulation simulation = new Simulation(seed);
         RandomGenerator random = simulation.random();
-        int primaries = 3 + random.nextInt(3);
-        int replicas = 1 + random.nextInt(2);
+        int sources = 3 + random.nextInt(3);
+        int primaries = simulation.playsManyPrimaries() ? Simulation.MANY_PRIMARIES : sources;
+        int replicas = simulation.playsManyPrimaries() ? 1 : 1 + random.nextInt(2);
         boolean durable = random.nextBoolean();
         // spare replicas go to primaries that have none
         boolean migrates = seed % 5 == 0;
@@ -49,7 +50,7 @@ final class HandOverSimulationTest {
         }
         simulation.formShards(primaries);
         List<Integer> slots = new ArrayList<>();
-        for (int i = 0; i < primaries; i++) {
+        for (int i = 0; i < sources; i++) {
             slots.add(Slot.COUNT * i / primaries);
             slots.add(Slot.COUNT * i / primaries + 1);
         }

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 /** A node that counts the answers of a majority knows the owners that this majority knows, in a cluster of any size. */
 final class KnownOwnersTest extends OnQuorumCluster {
-    private static final int MANY = 30;
+    private static final int MANY = Simulation.MANY_PRIMARIES;
 
     @Test
     void theSuccessorOfOneOfManyVotersKnowsAMoveThatWasHiddenFromIt() {

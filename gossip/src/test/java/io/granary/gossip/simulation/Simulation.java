@@ -26,6 +26,10 @@ import java.util.stream.IntStream;
 /** A simulated cluster in one thread. The same seed and the same calls always give exactly the same events. */
 final class Simulation {
 
+    /** With so many primaries, a primary asks only some voters for promises. This is also the first seed that plays such a cluster. */
+    static final int MANY_PRIMARIES = 30;
+
+    private static final int SEEDS_PER_LARGE_PLAY = 50;
     private static final long START_MS = 1_700_000_000_000L;
     private static final int TRACE_LINES = 60;
     private static final long ANSWER_MS_MAX = 60_000;
@@ -75,6 +79,11 @@ final class Simulation {
 
     long seed() {
         return seed;
+    }
+
+    /** Whether this seed is one of the few that play {@link #MANY_PRIMARIES}. */
+    boolean playsManyPrimaries() {
+        return seed % SEEDS_PER_LARGE_PLAY == MANY_PRIMARIES;
     }
 
     RandomGenerator random() {

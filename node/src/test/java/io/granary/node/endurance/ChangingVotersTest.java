@@ -75,7 +75,8 @@ class ChangingVotersTest {
         moveUntilClaim(p5, 16_383, 16_383, cluster.p3);
 
         cluster.cutOffMachine(cluster.p2, p4, p5);
-        requireOneWriter();
+        // P3 tells P2 of the first move, so neither side may have a majority
+        requireNoLostWrite();
     }
 
     @Simulated
@@ -119,8 +120,12 @@ class ChangingVotersTest {
         DurableCluster.awaitLogged("Claiming slots", index);
     }
 
-    /** Writes on both sides of the partition, and finds all acknowledged writes after its end. */
     private void requireOneWriter() {
+        assertThat(requireNoLostWrite()).isNotEmpty();
+    }
+
+    /** Writes on both sides of the partition, and finds all acknowledged writes after its end. Returns their keys. */
+    private List<String> requireNoLostWrite() {
         List<String> acknowledged = new ArrayList<>();
         for (int i = 0; i < WRITES; i++) {
             for (DurableNode node : List.of(cluster.p2, r2)) {
@@ -139,6 +144,7 @@ class ChangingVotersTest {
         cluster.await("the cluster is whole", cluster::isWhole);
 
         DurableNode owner = r2.view().myself().isPrimary() ? r2 : cluster.p2;
-        assertThat(acknowledged).isNotEmpty().allSatisfy(key -> assertThat(owner.ask("EXISTS", key)).as(key).isEqualTo("1"));
+        assertThat(acknowledged).allSatisfy(key -> assertThat(owner.ask("EXISTS", key)).as(key).isEqualTo("1"));
+        return acknowledged;
     }
 }

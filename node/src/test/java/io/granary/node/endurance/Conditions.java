@@ -37,6 +37,7 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
             List.of("--active-defrag-ignore-bytes", "1", "1", "4mb"),
             List.of("--active-defrag-max-scan-fields", "10", "1000"));
     private static final List<Integer> SHARDS = List.of(1, 2, 3, 3, 3, 3, 3, 4, 5);
+    private static final int MANY_SHARDS = 30;
     /** A replica hides what the disk of its primary has lost. */
     private static final List<Integer> REPLICAS = List.of(0, 1, 1, 1, 2, 2);
     /** The time of a play grows faster than the number of its nodes. */
@@ -54,6 +55,12 @@ record Conditions(Course course, int shards, int replicasEach, int nodeTimeoutMs
     static Conditions usual(Course course, List<Step> steps) {
         return new Conditions(course, SHARDS_FOR_ELECTIONS, 1, course.isPlanned() ? CALM_TIMEOUT_MS : USUAL_TIMEOUT_MS, List.of(), 0,
                 course.isPlanned() ? null : steps.getFirst());
+    }
+
+    /** So many primaries that each asks only some voters for promises. The play begins with an election. */
+    static Conditions ofManyPrimaries(List<Step> steps) {
+        return new Conditions(
+                Course.WITH_FILES, MANY_SHARDS, 1, USUAL_TIMEOUT_MS, List.of(EXCLUSION, "yes"), RESTS_MS.getLast(), steps.getFirst());
     }
 
     static Conditions random(Course course, List<Step> steps, List<Feature> features, RandomGenerator random) {

@@ -114,6 +114,8 @@ class OlderFolderTest {
         start("--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");
         DurableNode r1 = cluster.newReplica("R1", p1);
         cluster.await("P1 takes a write", () -> cluster.isWhole() && p1.accepts("SET", "{b}", "old"));
+        // a replica refuses to shut down while it writes its first append-only file
+        Pause.ms(NODE_TIMEOUT_MS);
         FolderCopy snapshot = coldSnapshot(r1);
         cluster.nodes().forEach(node -> assertThat(node.accepts("CLUSTER", "PROMISE", "ON")).isTrue());
         write("new");

@@ -25,6 +25,7 @@ import java.util.random.RandomGenerator;
 public final class Plays {
 
     private static final int STEPS = 25;
+    private static final int STEPS_OF_MANY_PRIMARIES = 8;
     private static final int SEEDS_OF_SOAK = 20;
     private static final List<Course> OF_PRODUCTION = List.of(Course.WITH_DEFAULTS, Course.WITH_FILES, Course.WITHOUT_QUORUM,
             Course.WITH_CHANGING_NODES, Course.PLANNED_WITH_DEFAULTS, Course.WITH_FILES, Course.WITHOUT_QUORUM, Course.WITH_FILES,
@@ -52,6 +53,13 @@ public final class Plays {
     static void simulateProduction(Path folder) throws IOException {
         Course course = OF_PRODUCTION.get(Math.floorMod(Simulation.seed(), OF_PRODUCTION.size()));
         simulateCluster(folder, course, random -> Features.production(course.safety(), course.hasQuorum(), random));
+    }
+
+    /** Plays the seed of the running simulation with a large cluster. That takes long, so there are few steps. */
+    static void simulateManyPrimaries(Path folder) throws IOException {
+        RandomGenerator random = new SplittableRandom(Simulation.seed());
+        List<Step> steps = Step.simulatedSequence(random, Course.WITH_FILES.simulatedSteps(), STEPS_OF_MANY_PRIMARIES);
+        requireNone(ClusterStory.play(folder, Conditions.ofManyPrimaries(steps), Features.histories(true), Simulation.steps(steps)));
     }
 
     private static void requireNone(List<String> problems) {

@@ -36,10 +36,20 @@ class SimulatedStepsTest {
         Plays.simulateCluster(folder, Course.WITH_CHANGING_NODES, _ -> Features.histories(true));
     }
 
+    @Simulated
+    @Tag("soak")
+    void aClusterOfThirtyPrimariesKeepsItsPromises(@TempDir Path folder) throws IOException {
+        Plays.simulateManyPrimaries(folder);
+    }
+
     /** The mix for long runs. It gives most of the time to the plays that find most. */
     @Simulated
     @Tag("soak")
     void anyPlay(@TempDir Path folder) throws IOException {
+        if (Math.floorMod(Simulation.seed(), 250) == 249) {
+            aClusterOfThirtyPrimariesKeepsItsPromises(folder);
+            return;
+        }
         switch (Math.floorMod(Simulation.seed(), 10)) {
             case 0, 5 -> aNodeKeepsItsPromises(folder);
             case 3 -> aClusterKeepsItsPromises(folder);
