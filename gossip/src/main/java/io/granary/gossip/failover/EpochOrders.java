@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * CLUSTER BUMPEPOCH at a primary with a write quorum. The primary may have been replaced, and a greater epoch would bring its old data back.
- * So a majority has to permit the epoch ({@link HigherEpoch}). If none does in time, the reply says that the epoch is still the same.
+ * CLUSTER BUMPEPOCH at a primary with a write quorum. If the primary has been replaced, a greater epoch would bring its old data back. So a
+ * majority has to permit the epoch ({@link HigherEpoch}). If none does in time, the reply says that the epoch is still the same.
  */
 public final class EpochOrders {
     private static final long TIMEOUT_MS = 2000;

@@ -11,8 +11,8 @@ import java.util.List;
  * The claims of this node that others have returned during its {@link Recall}.
  *
  * <p>Either the nodes file is old, or the other node has missed that the slots have gone on. The epoch of a slot only grows, so the file
- * tells which: in the second case it names an owner with a later epoch. In the first case this node takes the claim up again. Its data may be
- * as old as the file, so it is behind until its replicas have answered ({@link StepDown}).
+ * tells which: in the second case it names an owner with a later epoch. In the first case this node takes the claim up again. Its data
+ * may be as old as the file, so it is behind until its replicas have answered ({@link StepDown}).
  */
 final class ForgottenClaims {
     private record Claim(long epoch, SlotSet slots) {}

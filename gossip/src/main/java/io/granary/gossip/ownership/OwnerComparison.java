@@ -64,7 +64,7 @@ public final class OwnerComparison {
      */
     public boolean informConfirmer(Link link, BusMessage.Heartbeat confirmation) {
         PingExtension.KnownClaims claims = confirmation.extension(PingExtension.KnownClaims.class);
-        if (claims == null || !state.handOver.changesVoters) {
+        if (claims == null || !state.changesVoters()) {
             return true;
         }
         if (messages.tellOwners(link, claims)) {

@@ -55,6 +55,9 @@ public final class UnconfirmedClaims {
 
     private long askedMs;
 
+    /** Whether a second question follows, so that a majority stores the owners that the first one has told ({@code KnownOwners}). */
+    private boolean passesOn;
+
     public UnconfirmedClaims(ClusterState state, Messages messages, UnresolvedElections elections) {
         this.state = state;
         this.messages = messages;
@@ -147,7 +150,7 @@ public final class UnconfirmedClaims {
 
     public void tick() {
         if (unconfirmed.isEmpty()) {
-            confirmation = null;
+            endQuestion();
             return;
         }
         Node primary = state.myself.isPrimary() ? state.myself : state.myself.primary;
@@ -180,9 +183,21 @@ public final class UnconfirmedClaims {
         });
         if (!asked.isEmpty() && state.storedConfigEpoch == state.myself.configEpoch) {
             askedMs = state.nowMs;
-            confirmation = new QuorumConfirmation(state, messages, 0);
-            confirmation.ask();
+            boolean quorum = state.settings.replicas().writeQuorum();
+            passesOn = quorum && unconfirmed.values().stream().anyMatch(each -> !each.confirmed && !each.source.isVoter());
+            state.open.changesVoters = passesOn || quorum && state.myself.slotCount() == asked.size();
+            beginQuestion();
         }
+    }
+
+    private void beginQuestion() {
+        confirmation = new QuorumConfirmation(state, messages, 0);
+        confirmation.ask();
+    }
+
+    private void endQuestion() {
+        confirmation = null;
+        state.open.changesVoters = false;
     }
 
     /** To be called after every input. Notes the claims that a majority has confirmed. */
@@ -190,7 +205,12 @@ public final class UnconfirmedClaims {
         if (confirmation == null || !confirmation.step()) {
             return;
         }
-        confirmation = null;
+        if (passesOn) {
+            passesOn = false;
+            beginQuestion();
+            return;
+        }
+        endQuestion();
         if (state.settings.replicas().writeQuorum()) {
             asked.forEach(slot -> unconfirmed.computeIfPresent(slot, (_, each) -> new Arrival(each.source, state.nowMs, true)));
         } else {

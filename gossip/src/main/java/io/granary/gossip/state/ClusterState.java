@@ -277,6 +277,11 @@ public final class ClusterState {
         return greatest;
     }
 
+    /** Whether an unconfirmed claim of this node adds or removes a voter. */
+    public boolean changesVoters() {
+        return handOver.changesVoters || open.changesVoters;
+    }
+
     /** See {@link OwnMemory#RECALLING}. */
     public boolean recalls() {
         return memory == OwnMemory.RECALLING;

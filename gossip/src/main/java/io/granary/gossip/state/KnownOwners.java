@@ -45,7 +45,7 @@ public final class KnownOwners {
         }
         // While a large cluster forms, all nodes know different voters, and none needs a lease.
         boolean needsAnswer = sure || state.downReason.isEmpty() || state.size() <= ALL_TOLD_MOST;
-        boolean compares = state.recalls() || sure && state.handOver.changesVoters || needsAnswer && knowsOtherVoters(receiver);
+        boolean compares = state.recalls() || sure && state.changesVoters() || needsAnswer && knowsOtherVoters(receiver);
         return compares ? List.of(votingShards(), claims()) : List.of(votingShards());
     }
 

@@ -15,6 +15,9 @@ public final class OpenSlots {
     /** Closed slots of other shards of which a move has left keys here. */
     public SlotSet stray = SlotSet.EMPTY;
 
+    /** Whether this primary asks the voters about slots that have arrived key by key, and add or remove a voter. */
+    public boolean changesVoters;
+
     /** Whether this node may have the only copy of keys, even if its shard has no slots. */
     public boolean mayHaveKeys() {
         return !migrating.isEmpty() || !importing.isEmpty() || !stray.isEmpty();

@@ -2,7 +2,9 @@ package io.granary.gossip.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.gossip.OperatorRequest;
 import java.util.List;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** A node that counts the answers of a majority knows the owners that this majority knows, in a cluster of any size. */
@@ -56,12 +58,26 @@ final class KnownOwnersTest extends OnQuorumCluster {
 
     @Test
     void anExclusionOutlastsTheVotersThatHaveConfirmedIt() {
+        assertThatAnExclusionOutlasts(voter -> move(voter, node(4), slotsOf(voter)));
+    }
+
+    @Test
+    void anExclusionOutlastsVotersWhoseLastSlotsMoveKeyByKey() {
+        assertThatAnExclusionOutlasts(voter -> {
+            List<Integer> slots = slotsOf(voter);
+            move(voter, node(4), slots.subList(1, slots.size()));
+            simulation.ask(node(4), new OperatorRequest.SetSlotImporting(slots.getFirst(), voter.id().hex()));
+            simulation.ask(node(4), new OperatorRequest.SetSlotNode(slots.getFirst(), node(4).id().hex(), false));
+        });
+    }
+
+    private void assertThatAnExclusionOutlasts(Consumer<SimulatedNode> departure) {
         start(5);
         separate(List.of(primary), nodes(4, 5));
         excludeTheReplica();
         primary.kill(true);
         for (SimulatedNode voter : nodes(2, 3)) {
-            move(voter, node(4), slotsOf(voter));
+            departure.accept(voter);
             voter.kill(true);
         }
         simulation.network().heal();
