@@ -9,7 +9,7 @@
  *
  * Each of these macros drops a rule, and the checker must then find a loss:
  *   NO_COMPARISON  an answer counts although the voter knows a later set of voters
- *   NO_PASSING_ON  a voter leaves before a majority has stored what it knows
+ *   NO_PASSING_ON  a voter leaves before most remaining voters have stored what it knows
  *   SHORT_RECALL   a node with an old file counts itself as one of the majority that it asks
  */
 
@@ -78,7 +78,7 @@ init {
             leaving = 1; targetKnows = TELLS;
 #endif
             change()
-        :: leaving && view == last - 1 && IS_MAJORITY(asked) ->
+        :: leaving && view == last && IS_MAJORITY(asked) ->
             stored = (targetKnows -> stored | asked : stored); leaving = 0; targetKnows = 0
 
         /* a node starts from its first file, and asks the others */

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * consent. That is stored, too, before the first write. Until then the epoch of the claim must not change: with a greater
  * one it would beat the claim of a replica of the other side that was elected rightfully. Only a {@code Reelection} may change it.
  *
- * <p>A claim that takes the last slots of a voter is confirmed once more. The first majority tells this node all decisions, and the second
- * one stores them ({@code KnownOwners}). Otherwise a decision could leave the cluster with the voters that have stored it.
+ * <p>A claim that takes the last slots of a voter is confirmed once more. A majority tells this node all decisions, and then most
+ * remaining voters store them ({@code KnownOwners}). Otherwise a decision could leave the cluster with the voters that have stored it.
  */
 final class OpenClaim {
 
@@ -142,7 +142,7 @@ final class OpenClaim {
             messages.broadcastClaims();
             ask(asked);
         }
-        if (mustPassOn() && (isStoredByMajority(voters()) || isStoredByMajority(activeVoters()))) {
+        if (removesVoter() && !passesOn && (isStoredByMajority(voters()) || isStoredByMajority(activeVoters()))) {
             passesOn = true;
             tell(Stage.TELLING_ALL, false);
         }
@@ -205,7 +205,7 @@ final class OpenClaim {
     }
 
     private boolean mustPassOn() {
-        return removesVoter() && !passesOn;
+        return removesVoter() && !(passesOn && isStoredByMajority(state.nodes().stream().filter(Node::isVoter).toList()));
     }
 
     /** Other nodes that abstain cannot speak for the former voters. */

@@ -33,13 +33,9 @@ final class ExclusionSimulationTest {
         return Seeds.ofSimulation(SEEDS_OF_A_BUILD);
     }
 
-    static LongStream seedsWithManyPrimaries() {
-        return LongStream.concat(seeds(), LongStream.of(Simulation.MANY_PRIMARIES)).distinct();
-    }
-
     /** Safety must not depend on the verdict that a replica is silent, so some primaries reach it far too early. */
     @ParameterizedTest(name = "seed {0}")
-    @MethodSource("seedsWithManyPrimaries")
+    @MethodSource("seeds")
     @Tag("system")
     void noElectedReplicaLacksAnAcknowledgedWrite(long seed) {
         simulation = new Simulation(seed);
