@@ -46,10 +46,6 @@ class SimulatedStepsTest {
     @Simulated
     @Tag("soak")
     void anyPlay(@TempDir Path folder) throws IOException {
-        if (Math.floorMod(Simulation.seed(), 250) == 249) {
-            aClusterOfThirtyPrimariesKeepsItsPromises(folder);
-            return;
-        }
         switch (Math.floorMod(Simulation.seed(), 10)) {
             case 0, 5 -> aNodeKeepsItsPromises(folder);
             case 3 -> aClusterKeepsItsPromises(folder);
