@@ -47,7 +47,8 @@ class ConfigReaderTest {
 
     @Test
     void anExcerptFollowsIncludedFilesAndSkipsOtherLines() throws IOException {
-        Files.writeString(Files.createDirectory(folder.resolve("data")).resolve("ports.conf"), "STANDALONE-PORT\t'6380'\r\n", StandardCharsets.UTF_16);
+        Files.writeString(Files.createDirectory(folder.resolve("data")).resolve("ports.conf"),
+                "STANDALONE-PORT\t'6380'\r\n", StandardCharsets.UTF_16);
         Path file = Files.writeString(folder.resolve("a.conf"), "port none\ndir data\ninclude ports.conf");
         assertThat(ConfigExcerpt.of(file, name -> name.startsWith("standalone-"))).isEqualTo(Map.of("standalone-port", "6380"));
     }

@@ -63,7 +63,8 @@ final class CallCommand implements Callable<Integer> {
                 }
             }
         }
-        if (endsWithOptions() && replies.stream().anyMatch(reply -> String.valueOf(reply.get("error")).contains("wrong number of arguments"))) {
+        if (endsWithOptions()
+                && replies.stream().anyMatch(reply -> String.valueOf(reply.get("error")).contains("wrong number of arguments"))) {
             options.screen().warn("granary: the last words count as options. To send them, " + CallWords.ADVICE);
         }
         options.screen().print(Map.of("replies", replies));

@@ -39,7 +39,8 @@ final class CallWords {
         int optionsEnd = optionsEnd(end);
         List<String> rest = words.subList(optionsEnd, words.size());
         if (!rest.isEmpty() && !isEscaped(rest)) {
-            throw new ParameterException(call.commandLine(), name(words.get(end)) + " may be an option or a word of the command: " + ADVICE);
+            throw new ParameterException(call.commandLine(),
+                    name(words.get(end)) + " may be an option or a word of the command: " + ADVICE);
         }
         List<String> options = words.subList(end, optionsEnd);
         if (!options.isEmpty() && !options.getFirst().startsWith("--")) {
@@ -55,7 +56,8 @@ final class CallWords {
 
     private int commandStart() {
         int at = 0;
-        while (at < words.size() && !words.get(at).equals(WordOrder.REST) && (words.get(at).startsWith("-") || Words.isAddress(words.get(at)))) {
+        while (at < words.size() && !words.get(at).equals(WordOrder.REST)
+                && (words.get(at).startsWith("-") || Words.isAddress(words.get(at)))) {
             at += length(words.get(at));
         }
         return at;

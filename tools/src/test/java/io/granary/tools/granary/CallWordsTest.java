@@ -37,7 +37,8 @@ class CallWordsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"RPUSH l -y b", "RPUSH l -a b c", "RPUSH l a -- b", "SET k --", "SET k -a", "SET k -h", "SET k -V", "SET k --help"})
+    @ValueSource(strings = {
+        "RPUSH l -y b", "RPUSH l -a b c", "RPUSH l a -- b", "SET k --", "SET k -a", "SET k -h", "SET k -V", "SET k --help"})
     void aWordThatMayBeBothIsRefused(String command) {
         assertThat(Run.expecting(2, ("call 127.0.0.1:1 " + command).split(" ")).err()).contains("write -- before the command");
     }
@@ -66,6 +67,7 @@ class CallWordsTest {
 
     @Test
     void bytesThatTheJvmHasReplacedAreNotSent() {
-        assertThat(Run.expecting(2, "call", "127.0.0.1:1", "SET", "k", "caf" + (char) 0xfffd).err()).contains("argument 5 is not valid UTF-8");
+        assertThat(Run.expecting(2, "call", "127.0.0.1:1", "SET", "k", "caf" + (char) 0xfffd).err())
+                .contains("argument 5 is not valid UTF-8");
     }
 }

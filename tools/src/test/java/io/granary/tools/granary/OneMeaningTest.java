@@ -62,7 +62,8 @@ class OneMeaningTest {
 
     @Test
     void aFileFromWindowsOverridesTheDefaultsOfTheImageAndASecretLosesItsLineEnd() throws IOException, InterruptedException {
-        Files.writeString(folder.resolve("node.cfg"), "PROTECTED-MODE yes\r\nrequirepass old\r\n\"Daemonize\" 'yes' \r\n", StandardCharsets.UTF_16);
+        Files.writeString(folder.resolve("node.cfg"),
+                "PROTECTED-MODE yes\r\nrequirepass old\r\n\"Daemonize\" 'yes' \r\n", StandardCharsets.UTF_16);
         assertThat(run(0, """
                 export GRANARY_PASSWORD=$'café "a" \\\\n\\r\\n'
                 entrypoint redis-server node.cfg $PLACE
@@ -76,8 +77,8 @@ class OneMeaningTest {
     @Test
     void pipesAndTheStandardInputReachTheNode() throws IOException, InterruptedException {
         run(0, """
-                printf '# old Mac\\rtimeout 70\\r' | GRANARY_PROMISE=OFF \\
-                    entrypoint granary-server <(echo hz 20) --include <(echo tcp-keepalive 9) --requirepass café '--DAEMONIZE true' $PLACE -
+                printf '# old Mac\\rtimeout 70\\r' | GRANARY_PROMISE=OFF entrypoint granary-server \\
+                    <(echo hz 20) --include <(echo tcp-keepalive 9) --requirepass café '--DAEMONIZE true' $PLACE -
                 """);
         assertThat(setting("café", "timeout")).isEqualTo("70");
         assertThat(setting("café", "hz")).isEqualTo("20");
