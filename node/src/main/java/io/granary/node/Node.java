@@ -173,6 +173,11 @@ public final class Node implements Server {
             entrances.forEach(StandaloneEntrance::look);
         };
         cluster.onOwnersChange(slots -> {
+            for (int slot : cluster.view().importing().keySet()) {
+                if (slots.contains(slot) && condition.writeQuorum()) {
+                    condition.keyMoves().sourceReplaced(slot, clients.registry().nextId());
+                }
+            }
             loops.each(() -> clients.channels().own().endShardChannels(slots));
             loops.after(0, copies.replicas().quorum()::look);
             loops.wakeTasks();

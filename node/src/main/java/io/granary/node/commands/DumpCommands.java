@@ -13,6 +13,7 @@ import static io.granary.slots.command.KeyFlag.UPDATE;
 
 import io.granary.modules.DataTypes;
 import io.granary.node.config.BooleanSetting;
+import io.granary.node.dispatch.NodeCall;
 import io.granary.node.snapshot.ValueIntake;
 import io.granary.persistence.rdb.DumpPayload;
 import io.granary.persistence.rdb.RdbException;
@@ -71,7 +72,7 @@ public final class DumpCommands {
                         .history("3.0.0", "Added the `REPLACE` modifier.")
                         .history("5.0.0", "Added the `ABSTTL` modifier.")
                         .history("5.0.0", "Added the `IDLETIME` and `FREQ` options."),
-                Command.of("RESTORE-ASKING", SYNOPSIS, this::restore)
+                Command.of("RESTORE-ASKING", SYNOPSIS, this::restoreMoved)
                         .group(Group.SERVER)
                         .doc("3.0.0", COMPLEXITY, "An internal command for migrating keys in a cluster.")
                         .flags(WRITE, DENYOOM, ASKING)
@@ -93,6 +94,13 @@ public final class DumpCommands {
             MemorySegment payload = ValuePayload.of(call.store(), record, compression.value(), arena);
             call.reply().bulk(payload, 0, payload.byteSize());
         }
+    }
+
+    private void restoreMoved(SlotCall call) {
+        if (call instanceof NodeCall node && node.isFenced()) {
+            throw Errors.err("The source of this slot was replaced after this connection was made. Connect again");
+        }
+        restore(call);
     }
 
     /** Checks everything in the order of Redis before it changes an existing key. */

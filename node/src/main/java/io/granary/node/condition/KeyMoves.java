@@ -1,16 +1,22 @@
 package io.granary.node.condition;
 
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Tells whether the move of a MIGRATING slot was interrupted, so that the target may have copies of keys that are still here. If a client
  * deleted such a key here, the next request would be redirected to the copy. So a primary with a write quorum does not change these keys.
- * It trusts only the moves that it has seen from their beginning. From any thread.
+ * It trusts only the moves that it has seen from their beginning.
+ *
+ * <p>A source that has stalled may send old values long after it was replaced. It has connected before it checked its lease. So the target
+ * takes no keys over connections from before that failover. From any thread.
  */
 public final class KeyMoves {
 
     private final Set<Integer> intact = ConcurrentHashMap.newKeySet();
+    /** For each slot whose source was replaced, a client ID from that moment. */
+    private final Map<Integer, Long> fences = new ConcurrentHashMap<>();
 
     /** This primary opens a slot that was closed. */
     public void begin(int slot) {
@@ -20,6 +26,16 @@ public final class KeyMoves {
     /** MIGRATE has sent keys that it could not remove here. */
     public void interrupt(int slot) {
         intact.remove(slot);
+    }
+
+    /** An IMPORTING slot has another owner now. Later connections have a higher ID than {@code clientId}. */
+    public void sourceReplaced(int slot, long clientId) {
+        fences.put(slot, clientId);
+    }
+
+    /** Whether a connection may come from a replaced source of the slot. */
+    public boolean isFenced(int slot, long clientId) {
+        return clientId < fences.getOrDefault(slot, 0L);
     }
 
     void interruptAll() {

@@ -114,6 +114,12 @@ public class NodeCall extends SlotCall {
         return condition.paired();
     }
 
+    /** Whether the client may be a source of this slot that a replica has replaced. */
+    public boolean isFenced() {
+        return !caller().trusted() && caller() instanceof ClientSession client
+                && condition.keyMoves().isFenced(store().slot(), client.id());
+    }
+
     /** For whom the call runs. */
     public Caller caller() {
         return caller;

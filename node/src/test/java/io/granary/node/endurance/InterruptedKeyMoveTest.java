@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulated;
+import io.granary.resp.Frame;
+import io.granary.slots.kit.Connection;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -71,6 +73,23 @@ class InterruptedKeyMoveTest {
         assertThat(r1.ask("GET", KEY)).isEqualTo("value");
         finish();
         assertThat(p2.ask("DEL", KEY)).isEqualTo("1");
+    }
+
+    /** The source has checked its lease, but its keys arrive only after its successor has completed the move. */
+    @Simulated
+    void theLateKeysOfAReplacedSourceChangeNothing() throws IOException {
+        start();
+        assertThat(p1.accepts("SET", KEY, "old") && move.opens()).isTrue();
+        try (Connection source = Connection.to(p1.port()); Connection late = Connection.to(p2.port())) {
+            byte[] payload = ((Frame.Bulk) source.ask("DUMP", KEY)).bytes();
+            handOverTo(r1);
+            finish();
+            assertThat(p2.ask("DEL", KEY)).isEqualTo("1");
+
+            assertThat(late.ask(List.of("RESTORE-ASKING".getBytes(), KEY.getBytes(), "0".getBytes(), payload)).text())
+                    .startsWith("ERR The source of this slot was replaced");
+        }
+        assertThat(p2.ask("EXISTS", KEY)).isEqualTo("0");
     }
 
     @Simulated
