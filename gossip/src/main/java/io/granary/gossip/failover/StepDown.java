@@ -104,7 +104,8 @@ public final class StepDown {
         sinceMs = state.nowMs;
         complainedMs = state.nowMs;
         for (Node node : state.nodes()) {
-            boolean related = !node.isFailing() || node.shard().equals(state.myself.shard());
+            // a crash may lose the last changes of the nodes file; what an older folder lacks, the majority names
+            boolean related = !whole && !node.isFailing() || node.shard().equals(state.myself.shard());
             if (node != state.myself && !node.isVoter() && related && !node.is(NodeFlag.HANDSHAKE)) {
                 unheard.add(node);
             }

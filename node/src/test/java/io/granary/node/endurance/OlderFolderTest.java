@@ -110,6 +110,18 @@ class OlderFolderTest {
     }
 
     @Simulated
+    void aPrimaryThatHasShutDownWaitsForNoNodeOfAnotherShard() {
+        DurableNode r1 = startWithReplica();
+        DurableNode r2 = cluster.newReplica("R2", cluster.p2);
+        write("new");
+        List.of(r1, p1, r2).forEach(DurableNode::terminate);
+
+        cluster.startAllBut(List.of(r2));
+
+        cluster.await("P1 serves", () -> p1.ask("GET", "{b}").equals("new"));
+    }
+
+    @Simulated
     void aSnapshotFromBeforeThePromiseReplacesNothing() {
         start("--cluster-write-quorum", "no", "--cluster-linearizable-reads", "no");
         DurableNode r1 = cluster.newReplica("R1", p1);
