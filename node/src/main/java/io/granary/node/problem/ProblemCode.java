@@ -30,7 +30,7 @@ public enum ProblemCode {
     NO_CLUSTER("Create a cluster, or add the node to one"),
     /** The nodes of the problem are the primaries that do not answer. */
     NO_MAJORITY("Start the missing primaries, or repair the network. If they are lost for good, let their replicas take over"),
-    /** A primary has started without all of its data. The nodes of the problem are the replicas that do not answer. */
+    /** A primary has started again, and may lack data. The nodes of the problem are the replicas that do not answer. */
     AWAITS_REPLICA("Start the replicas of the shard. If one is lost for good, remove it from the cluster"),
     /** The first node of the problem is the failed primary, and the others are its replicas. */
     SHARD_FAILED("Start the nodes of the shard. If the primary is lost for good, let a replica take over"),
