@@ -2,6 +2,8 @@ package io.granary.node;
 
 import io.granary.node.aof.AofFigures;
 import io.granary.node.aof.AppendOnlyFile;
+import io.granary.node.cluster.Cluster;
+import io.granary.node.cluster.DiskWatch;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.problem.Effect;
 import io.granary.node.problem.Problem;
@@ -18,16 +20,15 @@ import java.util.function.BooleanSupplier;
 /** The problems with the files of the data: the node loads them, or cannot write them. */
 final class FileProblems implements ProblemSource {
 
-    /** As long as {@code appendfsync everysec} lets writes go on beside an fsync. */
-    private static final long SYNC_MS_MAX = 2000;
-
     private final NodeCondition condition;
     private final Clock clock;
     private final Persistence persistence;
     private final AppendOnlyFile appendOnlyFile;
+    private final Cluster cluster;
     private final BooleanSupplier refusesAllReads;
 
-    FileProblems(Foundation base, Copies copies, BooleanSupplier refusesAllReads) {
+    FileProblems(Foundation base, Copies copies, Cluster cluster, BooleanSupplier refusesAllReads) {
+        this.cluster = cluster;
         this.refusesAllReads = refusesAllReads;
         condition = base.condition();
         clock = base.clock();
@@ -50,10 +51,16 @@ final class FileProblems implements ProblemSource {
         } else if (aof.enabled() && aof.lastRewriteFailed()) {
             failed(report, ProblemCode.REWRITE_FAILED, false, "could not rewrite its append-only file");
         }
-        long syncMs = appendOnlyFile.syncMs();
-        if (syncMs >= SYNC_MS_MAX) {
+        stalled(report, appendOnlyFile.diskWaitMs(), cluster.diskWaitMs());
+    }
+
+    private static void stalled(ProblemReport report, long dataMs, long nodesFileMs) {
+        if (dataMs >= DiskWatch.STALLED_MS) {
             report.addForOwnSlots(Problem.of(ProblemCode.DISK_STALLED, Effect.NO_WRITES,
-                    "delays writes, because its disk has not finished an fsync for " + syncMs / 1000 + " s"));
+                    "delays writes, because its disk has not finished a write or an fsync for " + dataMs / 1000 + " s"));
+        } else if (nodesFileMs >= DiskWatch.STALLED_MS) {
+            report.add(Problem.of(ProblemCode.DISK_STALLED, Effect.AT_RISK,
+                    "takes no part in elections, because its disk has not saved its nodes file for " + nodesFileMs / 1000 + " s"));
         }
     }
 

@@ -75,6 +75,7 @@ public final class Node implements Server {
     private final Copies copies;
     private final Moves moves;
     private final List<NodeFeature> features;
+    private final Roles roles;
     private final NodeCommands commands;
     private final DispatchServices services;
     private final ClusterReplication clusterReplication;
@@ -110,7 +111,8 @@ public final class Node implements Server {
                 new SlotStatsCommand(peers.cluster(), storage.keyspace(), () -> observability().slotStatistics()),
                 new StandaloneCommands(standalone, sessions, passed), new SlowLog(), new ObservedCalls(configuration),
                 new LatencyEvents());
-        commands = new NodeCommands(parts, this::observability, follower -> files().client(follower));
+        roles = Roles.of(parts, this::loops, () -> observability().problems());
+        commands = new NodeCommands(parts, roles, this::observability, follower -> files().client(follower));
         BlockedRequests blocked = new BlockedRequests();
         services = services(parts, optional);
         Dispatchers dispatchers = new Dispatchers(services, blocked, clients.scripting().suspendable());
@@ -125,7 +127,7 @@ public final class Node implements Server {
                 server, standalone, sessions.get(server), loops, peers.nodes(), commands.table(), base.clock(), base.names(), configuration));
         connectCluster(standalone, blocked, entrances, passed);
         files = new NodeFiles(parts, dispatchers, loops);
-        ending = new ShutdownSequence(parts, () -> sessions.stream().anyMatch(StandaloneSessions::hasClients));
+        ending = new ShutdownSequence(parts, roles.succession(), () -> sessions.stream().anyMatch(StandaloneSessions::hasClients));
         problems = new NodeProblems(parts, services.lease(), services.gate(), loops, standalone, this::standalonePorts);
         observability = new Observability(parts, services, loops, ending, commands.table(), entrances, problems.list());
         housekeeping = new Housekeeping(parts, observability.rates(), loops, services.replicaExpiries(), blocked);
@@ -316,6 +318,9 @@ public final class Node implements Server {
         copies.replication().start();
         peers.agreement().promise().watch(() -> copies.replication().state().connected());
         peers.formation().start(() -> copies.replication().state().connected());
+        if (base.clustered()) {
+            roles.start(tasks);
+        }
         features.forEach(NodeFeature::serving);
     }
 
@@ -347,6 +352,7 @@ public final class Node implements Server {
         clients.busyScripts().end(true);
         listener.close();
         metricsPort.close();
+        roles.close();
         peers.formation().close();
         features.forEach(NodeFeature::stop);
         peers.agreement().close();

@@ -63,7 +63,7 @@ final class NodeCommands {
      * @param observability asked for when a command runs
      * @param fileClients makes clients that run the commands of a file
      */
-    NodeCommands(Parts node, Supplier<Observability> observability, Function<StreamFollower, FileClient> fileClients) {
+    NodeCommands(Parts node, Roles roles, Supplier<Observability> observability, Function<StreamFollower, FileClient> fileClients) {
         this.node = node;
         base = node.base();
         storage = node.storage();
@@ -81,6 +81,7 @@ final class NodeCommands {
         addData(families);
         addReplication(families);
         addCluster(families);
+        families.add(roles.spread().commands());
         node.features().forEach(feature -> families.add(feature.commands()));
         table = new CommandTable<>(
                 families, RenamedCommands.existing(base.configuration().renamedCommands(), families, base.log()));

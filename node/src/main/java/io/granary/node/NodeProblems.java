@@ -30,7 +30,8 @@ final class NodeProblems {
         ReplicationProblems replication = new ReplicationProblems(base, node.storage(), node.copies(), node.peers(), gate);
         List<ProblemSource> sources = new ArrayList<>(List.of(
                 new ProcessProblems(base, node.clients()), new StalledLoops(loops, base.clock()),
-                new FileProblems(base, node.copies(), replication::refusesAllReads), node.storage().memoryGuard()::report, replication,
+                new FileProblems(base, node.copies(), node.peers().cluster(), replication::refusesAllReads),
+                node.storage().memoryGuard()::report, replication,
                 new ClusterProblems(node.peers().cluster(), lease, base.condition(), base.configuration()),
                 report -> standalone.report(report, standalonePorts.getAsInt()), logins,
                 new CertificateProblems(base.tls(), base.clock()),

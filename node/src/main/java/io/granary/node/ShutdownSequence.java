@@ -2,6 +2,7 @@ package io.granary.node;
 
 import io.granary.node.aof.AppendOnlyFile;
 import io.granary.node.cluster.FailoverBeforeShutdown;
+import io.granary.node.cluster.Succession;
 import io.granary.node.condition.BusyScripts;
 import io.granary.node.condition.ClientDelays.PausePurpose;
 import io.granary.node.condition.NodeCondition;
@@ -39,13 +40,14 @@ final class ShutdownSequence {
     private final NodeLog log;
     private final LongSetting patienceSeconds;
     private final Replicas replicas;
+    private final Succession succession;
     private final FailoverBeforeShutdown failover;
     /** The end of the wait for replicas, in the clock's nanoseconds. Valid only while {@link #waits} is set. */
     private long deadlineNanos;
     private volatile boolean waits;
 
     /** @param hasStandaloneClients whether clients use a standalone server that this node serves */
-    ShutdownSequence(Parts node, BooleanSupplier hasStandaloneClients) {
+    ShutdownSequence(Parts node, Succession succession, BooleanSupplier hasStandaloneClients) {
         Foundation base = node.base();
         condition = base.condition();
         barrier = node.storage().pauseBarrier();
@@ -58,9 +60,8 @@ final class ShutdownSequence {
         log = base.log();
         patienceSeconds = base.configuration().number("shutdown-timeout");
         replicas = node.copies().replicas();
-        failover = new FailoverBeforeShutdown(
-                node.peers()::view, replicas, node.peers().nodes(), base.configuration().text("cluster-preferred-zone"),
-                node.storage().keyspace()::usedMemory, clock, log, hasStandaloneClients);
+        this.succession = succession;
+        failover = new FailoverBeforeShutdown(succession, clock, hasStandaloneClients);
     }
 
     /** Prepares the shutdown. Returns false if the node has to stay up. */
@@ -104,7 +105,7 @@ final class ShutdownSequence {
 
     /** Whether the cluster needs this node and the operator wants a safe shutdown. */
     private boolean isNeeded(Shutdown.Wish wish) {
-        if (!wish.safe() || wish.forced() || !failover.leads()) {
+        if (!wish.safe() || wish.forced() || !succession.leads()) {
             return false;
         }
         log.warning("This node is a primary with slots, and the shutdown has to be safe, can't exit.");

@@ -401,10 +401,10 @@ public final class AppendOnlyFile implements ObsoleteFiles.Files, AutoCloseable 
                 now == null || !now.writer().syncs().running() ? 0 : 1, now == null ? 0 : now.writer().syncs().delays());
     }
 
-    /** For how long the present fsync of the incremental file has run; 0 if there is none. */
-    public long syncMs() {
+    /** For how long the present write or fsync of the incremental file has run; 0 if there is none. */
+    public long diskWaitMs() {
         ActiveAof now = active;
-        return now == null ? 0 : TimeUnit.NANOSECONDS.toMillis(now.writer().syncs().runningNanos());
+        return now == null ? 0 : now.writer().diskWaitMs();
     }
 
     /** Resets the counters: CONFIG RESETSTAT. */

@@ -4,6 +4,7 @@ import io.granary.node.aof.AofSettings.Sync;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.system.Clock;
+import io.granary.node.system.Stopwatch;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -26,14 +27,12 @@ final class FileSync implements AutoCloseable {
     private final Runnable onChange;
     private final ExecutorService thread;
 
+    private final Stopwatch diskWait;
     private final AtomicLong delays = new AtomicLong();
     private volatile boolean running;
     /** Whether all writes wait for the end of the running fsync. */
     private volatile boolean holding;
     private volatile long lastNanos;
-    /** Whether an fsync is running on any thread, and since when. */
-    private volatile boolean syncing;
-    private volatile long begunNanos;
 
     /**
      * @param onSynced called when an fsync on the separate thread has succeeded
@@ -43,6 +42,7 @@ final class FileSync implements AutoCloseable {
         this.settings = settings;
         this.clock = clock;
         this.log = log;
+        diskWait = new Stopwatch(clock);
         this.onSynced = onSynced;
         this.onChange = onChange;
         thread = threads.vital().serial("aof-sync");
@@ -55,9 +55,9 @@ final class FileSync implements AutoCloseable {
         return running;
     }
 
-    /** For how long the present fsync has run; 0 if there is none. */
-    long runningNanos() {
-        return syncing ? clock.nanos() - begunNanos : 0;
+    /** For how long the fsync on the separate thread has run; 0 if there is none. */
+    long runningMs() {
+        return diskWait.runningMs();
     }
 
     /** Whether the last sync began less than a second ago. */
@@ -79,7 +79,7 @@ final class FileSync implements AutoCloseable {
 
     /** Calls fsync and waits for its end. */
     void sync(IncrementFile file) throws IOException {
-        timed(file);
+        file.sync();
         lastNanos = clock.nanos();
     }
 
@@ -98,24 +98,16 @@ final class FileSync implements AutoCloseable {
         }
     }
 
-    private void timed(IncrementFile file) throws IOException {
-        begunNanos = clock.nanos();
-        syncing = true;
+    private void run(IncrementFile file) {
+        diskWait.start();
         try {
             file.sync();
-        } finally {
-            syncing = false;
-        }
-    }
-
-    private void run(IncrementFile file) {
-        try {
-            timed(file);
             onSynced.run();
         } catch (IOException _) {
             // the file is marked as broken now, and the writer will find that
             onChange.run();
         } finally {
+            diskWait.stop();
             running = false;
             if (holding) {
                 onChange.run();
@@ -148,8 +140,8 @@ final class FileSync implements AutoCloseable {
 
     /** How long the writing thread may sleep before the next fsync of this file is due. */
     long restNanos(IncrementFile file) {
-        boolean unsynced = file.syncedOffset() != file.writtenOffset();
-        return unsynced && !running ? lastNanos + SECOND_NANOS - clock.nanos() : SECOND_NANOS;
+        boolean owed = settings.sync() != Sync.NO && file.syncedOffset() != file.writtenOffset();
+        return owed && !running ? lastNanos + SECOND_NANOS - clock.nanos() : SECOND_NANOS;
     }
 
     /** Waits for the running fsync. */

@@ -6,6 +6,7 @@ import io.granary.node.log.NodeLog;
 import io.granary.node.priority.ThreadPriority;
 import io.granary.node.replication.ReplicationLog;
 import io.granary.node.system.Clock;
+import io.granary.node.system.Stopwatch;
 import io.granary.persistence.disk.DiskReason;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -66,6 +67,8 @@ final class LogWriter implements AutoCloseable {
 
     /** Guarded by {@link #turn}. */
     private final WriteFailure failure;
+    /** Runs while a thread has the {@link #turn}. */
+    private final Stopwatch diskWait;
 
     /** Gets the events of the writer, on the threads that write. No lock is held. */
     interface Listener {
@@ -99,6 +102,7 @@ final class LogWriter implements AutoCloseable {
         this.nodeLog = nodeLog;
         this.listener = listener;
         failure = new WriteFailure(clock, nodeLog);
+        diskWait = new Stopwatch(clock);
         group = new GroupCommit(clock.nanos());
         syncs = new FileSync(settings, clock, nodeLog, listener::progressed, this::unpark, threads);
         thread = threads.vital().with(ThreadPriority.PROMPT).unstarted("aof", this::run);
@@ -220,6 +224,11 @@ final class LogWriter implements AutoCloseable {
         return now == null ? 0 : now.behind();
     }
 
+    /** For how long the oldest running write or fsync has waited for the disk; 0 if there is none. */
+    long diskWaitMs() {
+        return Math.max(diskWait.runningMs(), syncs.runningMs());
+    }
+
     /** The fsyncs of the file. */
     FileSync syncs() {
         return syncs;
@@ -239,8 +248,10 @@ final class LogWriter implements AutoCloseable {
             done = gatheringNanos() > 0;
         } else if (!syncs.running() && turn.tryLock()) {
             try {
+                diskWait.start();
                 writeInPlace();
             } finally {
+                diskWait.stop();
                 turn.unlock();
             }
             done = syncs.recent();
@@ -287,12 +298,14 @@ final class LogWriter implements AutoCloseable {
     private boolean workInTurn(@Nullable LogCopy now) {
         turn.lock();
         try {
+            diskWait.start();
             return work(now);
         } catch (RuntimeException | Error fault) {
             nodeLog.warning("The append-only file cannot be written", fault);
             giveUp(now);
             return true;
         } finally {
+            diskWait.stop();
             turn.unlock();
         }
     }

@@ -26,6 +26,7 @@ import io.granary.node.tls.NodeTls;
 import io.granary.persistence.disk.Disk;
 import io.granary.slots.SlotSet;
 import io.granary.slots.command.Command;
+import io.granary.slots.command.Errors;
 import io.granary.slots.command.SlotCall;
 import io.granary.slots.keyspace.Keyspace;
 import java.io.IOException;
@@ -69,6 +70,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
     private final BooleanSupplier ending;
     private final SetSlotCommand setSlot;
     private final ClusterScanCommand scan;
+    private Runnable onFailoverOrder = () -> { };
 
     /**
      * @param units the log that replicas read
@@ -346,6 +348,29 @@ public final class Cluster implements ClusterServices, AutoCloseable {
             unfinished.mayGetKeys(SlotSet.of(slot));
         }
         return driver().order(request);
+    }
+
+    /** Sets the listener that is called when a client has sent CLUSTER FAILOVER. It must return quickly. */
+    public void onFailoverOrder(Runnable told) {
+        onFailoverOrder = told;
+    }
+
+    @Override
+    public void beforeFailover() {
+        // The node could not be elected, and the event loop would wait for the disk.
+        if (diskWaitMs() >= DiskWatch.STALLED_MS) {
+            throw Errors.err("The disk of this node hangs");
+        }
+        onFailoverOrder.run();
+    }
+
+    /** For how long the present save of the nodes file has run; 0 if there is none. */
+    public long diskWaitMs() {
+        return driver == null ? 0 : driver.diskWaitMs();
+    }
+
+    public Path nodesFile() {
+        return settings.nodesFile();
     }
 
     @Override

@@ -275,6 +275,7 @@ public final class ClusterMembershipCommands {
             }
             kind = request.is(2, "FORCE") ? FailoverKind.FORCE : FailoverKind.TAKEOVER;
         }
+        services.beforeFailover();
         replies.ok(call, new OperatorRequest.Failover(kind));
     }
 

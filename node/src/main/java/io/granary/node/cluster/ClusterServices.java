@@ -38,6 +38,9 @@ public interface ClusterServices {
     /** Asks the gossip machine for a change without waiting. The answer comes on the bus thread, which must not be blocked. */
     CompletableFuture<Output.Answer> order(OperatorRequest request);
 
+    /** A client has sent CLUSTER FAILOVER, which is about to begin. Throws the error for the client if it must not. */
+    default void beforeFailover() {}
+
     /** Whether this node is about to shut down. Then it no longer takes over from a primary. */
     boolean ending();
 

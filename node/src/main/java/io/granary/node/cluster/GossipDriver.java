@@ -123,7 +123,7 @@ public final class GossipDriver {
             NodeLog log, NodeThreads threads) {
         this.initialSettings = settings;
         this.nodeTimeoutMs = settings.nodeTimeoutMs();
-        this.store = new NodesFileStore(disk, nodesFile, data, unfinished, log, threads);
+        this.store = new NodesFileStore(disk, nodesFile, data, unfinished, clock, log, threads);
         this.unfinished = unfinished;
         this.random = random;
         this.clock = clock;
@@ -185,6 +185,11 @@ public final class GossipDriver {
     /** The cluster as it looks now; never null once started. */
     public ClusterView view() {
         return shown.view();
+    }
+
+    /** As {@link NodesFileStore#diskWaitMs}. */
+    long diskWaitMs() {
+        return store.diskWaitMs();
     }
 
     /** As of the last view or tick. From any thread. */

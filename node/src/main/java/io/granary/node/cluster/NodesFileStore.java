@@ -8,6 +8,8 @@ import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.priority.ThreadPriority;
+import io.granary.node.system.Clock;
+import io.granary.node.system.Stopwatch;
 import io.granary.persistence.disk.AtomicFile;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.DiskReason;
@@ -54,6 +56,7 @@ final class NodesFileStore {
     private final NodeLog log;
     private final ExecutorService writer;
     private final AtomicReference<Waiting> waiting = new AtomicReference<>();
+    private final Stopwatch diskWait;
     private @Nullable Closeable lock;
     /** Whether the last save that needed an fsync has failed, or the copy after it. Used only by the writer thread. */
     private boolean owed;
@@ -65,7 +68,8 @@ final class NodesFileStore {
      * @param data files of which at least one exists if the node has ever had keys
      * @param unfinished saved before the nodes file
      */
-    NodesFileStore(Disk disk, Path path, List<Path> data, UnfinishedDeletions unfinished, NodeLog log, NodeThreads threads) {
+    NodesFileStore(Disk disk, Path path, List<Path> data, UnfinishedDeletions unfinished, Clock clock, NodeLog log, NodeThreads threads) {
+        diskWait = new Stopwatch(clock);
         this.disk = disk;
         writer = threads.vital().with(ThreadPriority.PROMPT).serial("nodes-file");
         this.data = List.copyOf(data);
@@ -145,8 +149,17 @@ final class NodesFileStore {
     void save(Output.Save save, Outcome outcome) {
         Waiting next = new Waiting(save, outcome);
         if (waiting.getAndUpdate(next::replacing) == null) {
-            writer.execute(this::write);
+            writer.execute(() -> {
+                diskWait.start();
+                write();
+                diskWait.stop();
+            });
         }
+    }
+
+    /** For how long the present save has run; 0 if there is none. From any thread. */
+    long diskWaitMs() {
+        return diskWait.runningMs();
     }
 
     /**
@@ -195,6 +208,7 @@ final class NodesFileStore {
 
     /** Writes the copy after the file. No request waits for the copy: a node that starts from it assumes that a save may be missing. */
     private boolean copied(byte[] content) {
+        diskWait.start();
         try {
             file.replaceCopy(content);
             return true;

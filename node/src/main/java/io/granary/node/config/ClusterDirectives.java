@@ -71,6 +71,9 @@ final class ClusterDirectives {
             of("cluster-preferred-zone", FreeText.optional(TextRule.ZONE), "",
                     "The availability zone in which primaries should run. Of the replicas with the newest data, one in this zone takes "
                             + "over.").effective(),
+            flag("cluster-spread-primaries", true,
+                    "With the promise, or with seeds and a `machine-name`, planned failovers spread the primaries over the machines and "
+                            + "zones (Granary).").effective(),
             number("cluster-migration-barrier", 0, Integer.MAX_VALUE, 1,
                     "The number of replicas that a primary keeps when one moves to a primary without replicas.").effective(),
             flag("cluster-allow-replica-migration", true, "Lets replicas move to primaries without replicas.")

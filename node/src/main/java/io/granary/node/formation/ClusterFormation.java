@@ -26,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The steps begin when the process starts and end when the node is in the cluster. So a node that an operator removes from the
  * cluster stays out until it is restarted.
- *
- * <p>A node with a {@code machine-name} takes one more step after each start: as a replica, it takes over if this spreads the primaries
- * over the machines. A scheduler does not know which pods are primaries, and each restart moves a primary to another machine.
  */
 public final class ClusterFormation implements AutoCloseable {
 
@@ -44,8 +41,6 @@ public final class ClusterFormation implements AutoCloseable {
     private static final int LOOKS_BETWEEN_SURVEYS_MOST = 10;
     private static final long REMINDER_MS = 30_000;
     private static final long END_MS = 5000;
-    /** As long as a manual failover may take. */
-    private static final long TAKEOVER_MS = 5000;
 
     private final ClusterServices cluster;
     private final BooleanSupplier holdsKeys;
@@ -53,8 +48,6 @@ public final class ClusterFormation implements AutoCloseable {
     private final FormationPlan plan;
     private final TextSetting announcedIp;
     private final String machine;
-    /** Whether the operator leaves it to this node where its primary runs. */
-    private final BooleanSupplier mayTakeOver;
     private final Clock clock;
     private final NodeLog log;
     private final Faults faults;
@@ -77,8 +70,6 @@ public final class ClusterFormation implements AutoCloseable {
         settings = FormationSettings.of(configuration);
         machine = configuration.text(Machines.DIRECTIVE).value();
         plan = new FormationPlan(settings, machine);
-        mayTakeOver = () -> !configuration.flag("cluster-replica-no-failover").value()
-                && configuration.text("cluster-preferred-zone").value().isEmpty();
         announcedIp = configuration.text("cluster-announce-ip");
         seeds = new SeedSurvey(settings.seeds(), nodes, clock, faults.threads());
         underWay = cluster.enabled() && !settings.seeds().isEmpty();
@@ -95,7 +86,7 @@ public final class ClusterFormation implements AutoCloseable {
         }
     }
 
-    /** Whether this node may still change its role by itself. From any thread. */
+    /** Whether this node is still on its way into the cluster. From any thread. */
     public boolean isUnderWay() {
         return underWay;
     }
@@ -109,10 +100,10 @@ public final class ClusterFormation implements AutoCloseable {
         try {
             form();
             if (!machine.isEmpty()) {
-                spreadPrimaries(inSync);
+                awaitService(inSync);
             }
             underWay = false;
-            lookAfterMembers(inSync);
+            lookAfterMembers();
         } catch (InterruptedException _) {
             // the node ends
         } catch (RuntimeException | Error fault) {
@@ -139,19 +130,12 @@ public final class ClusterFormation implements AutoCloseable {
         }
     }
 
-    private void spreadPrimaries(BooleanSupplier inSync) throws InterruptedException {
-        // a replica without the data would make its primary pause the writes in vain
+    /** A scheduler takes a node whose formation has ended for a copy of its shard. */
+    private void awaitService(BooleanSupplier inSync) throws InterruptedException {
         Predicate<ClusterView> serves = view -> view.ok() && (view.myself().isPrimary() || inSync.getAsBoolean());
         while (!serves.test(cluster.await(serves, LOOK_MS))) {
             if (lacksMembers(cluster.view())) {
                 findMembers();
-            }
-        }
-        List<SeedReport> reports = survey();
-        if (mayTakeOver.getAsBoolean() && new Machines(machine, cluster.view(), reports).spreadsPrimariesByTakingOver()) {
-            log.notice("Taking over, because the machine of the primary has more primaries than " + machine);
-            if (ask(new OperatorRequest.Failover(OperatorRequest.FailoverKind.AGREED))) {
-                cluster.await(view -> view.myself().isPrimary(), TAKEOVER_MS);
             }
         }
     }
@@ -252,18 +236,15 @@ public final class ClusterFormation implements AutoCloseable {
 
     /**
      * While members are unreachable, asks the seeds in growing intervals whether one of the members has moved or has joined again under
-     * another ID. A primary that was cut off meanwhile may have been replaced, so it spreads the primaries as after a start.
+     * another ID.
      */
-    private void lookAfterMembers(BooleanSupplier inSync) throws InterruptedException {
+    private void lookAfterMembers() throws InterruptedException {
         while (true) {
-            boolean led = cluster.await(ClusterFormation::lacksMembers, Long.MAX_VALUE).myself().isPrimary();
+            cluster.await(ClusterFormation::lacksMembers, Long.MAX_VALUE);
             long looksBetween = 1;
             while (lacksMembers(cluster.await(view -> !lacksMembers(view), LOOK_MS * looksBetween))) {
                 looksBetween = Math.min(LOOKS_BETWEEN_SURVEYS_MOST, looksBetween + 1);
                 findMembers();
-            }
-            if (led && !machine.isEmpty()) {
-                spreadPrimaries(inSync);
             }
         }
     }

@@ -6,6 +6,7 @@ import io.granary.gossip.GossipSettings;
 import io.granary.gossip.Output;
 import io.granary.node.kit.TestFaults;
 import io.granary.node.log.NodeLog;
+import io.granary.node.system.Clock;
 import io.granary.persistence.disk.Disk;
 import io.granary.persistence.disk.FileDisk;
 import io.granary.slots.SlotSet;
@@ -44,7 +45,7 @@ class NodesFileStoreTest {
     void open() {
         unfinished = new UnfinishedDeletions(new FileDisk(), folder.resolve("nodes.conf"), NodeLog.silent());
         store = new NodesFileStore(watched(new FileDisk()), folder.resolve("nodes.conf"), List.of(folder.resolve("dump.rdb")),
-                unfinished, NodeLog.silent(), TestFaults.threads());
+                unfinished, Clock.SYSTEM, NodeLog.silent(), TestFaults.threads());
     }
 
     @AfterEach

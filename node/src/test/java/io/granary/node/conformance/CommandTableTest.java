@@ -84,7 +84,8 @@ class CommandTableTest {
         try (TestNode member = TestNode.start("--cluster-enabled", "yes"); Connection client = member.connect()) {
             List<String> subcommands = client.ask("COMMAND", "LIST", "FILTERBY", "PATTERN", "cluster|*").items().stream()
                     .map(name -> name.text().substring("cluster|".length()).toUpperCase(Locale.ROOT))
-                    .filter(name -> !Set.of("SYNCSLOTS", "STANDALONE", "EXCHANGE", "FOLLOWED", "PORTS", "SLAVES").contains(name)).toList();
+                    .filter(name -> !Set.of("SYNCSLOTS", "STANDALONE", "EXCHANGE", "FOLLOWED", "PORTS", "SPREAD", "SLAVES").contains(name))
+                    .toList();
             assertThat(client.ask("CLUSTER", "HELP").items()).extracting(line -> line.text().split(" ")[0])
                     .contains("MYID").containsAll(subcommands);
         }

@@ -5,6 +5,7 @@ import static io.granary.node.endurance.Step.Kind.BLACKOUT;
 import static io.granary.node.endurance.Step.Kind.FAILOVER;
 import static io.granary.node.endurance.Step.Kind.FORCED_FAILOVER;
 import static io.granary.node.endurance.Step.Kind.FULL_DISK;
+import static io.granary.node.endurance.Step.Kind.HANGING_DISK;
 import static io.granary.node.endurance.Step.Kind.JOIN;
 import static io.granary.node.endurance.Step.Kind.KILL;
 import static io.granary.node.endurance.Step.Kind.LAG;
@@ -45,8 +46,8 @@ public enum Course {
     /** The same, and one replica runs the last release. */
     WITH_LAST_RELEASE(WITH_FILES),
 
-    /** As {@link #WITH_FILES}, and nodes join, leave, return to older folders and lose their disks. */
-    WITH_CHANGING_NODES(WITH_FILES, JOIN, LEAVE, LOST_DATA, OLDER_FOLDER, LOST_DISK),
+    /** As {@link #WITH_FILES}, and nodes join, leave, return to older folders, and have disks that hang or are lost. */
+    WITH_CHANGING_NODES(WITH_FILES, JOIN, LEAVE, LOST_DATA, OLDER_FOLDER, HANGING_DISK, LOST_DISK),
 
     /**
      * The nodes may turn their append-only files off. Then only their memory has all writes, and no node is killed before the cluster is

@@ -5,6 +5,7 @@ import static io.granary.node.endurance.PlayCluster.ask;
 import io.granary.node.endurance.feature.Pause;
 import io.granary.node.simulation.Simulation;
 import io.granary.node.trial.Machine;
+import io.granary.node.trial.TrialDisk;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.ThreadLocalRandom;
@@ -14,6 +15,8 @@ final class Director {
 
     private static final int FAULT_MS = 150;
     private static final int SLOW_SYNC_MS = 20;
+    /** A disk hangs for at most so long after the node timeout. */
+    private static final int HANG_MS = 6000;
     private static final int DOWN_MS_MAX = 300;
     private static final int SLOW_LINK_MS_MAX = 300;
     private static final double LOST_SHARE = 0.1;
@@ -105,6 +108,7 @@ final class Director {
         switch (step.kind()) {
             case KILL, POWER_LOSS, FULL_DISK, SLOW_DISK -> disturb(port, step.kind());
             case BLACKOUT -> cluster.forAllMembers(each -> restart(each, true));
+            case HANGING_DISK -> hang(cluster.disk(port));
             case RESET -> cluster.machines().reset(port);
             case SLOW_LINK -> cluster.machines().slowFor(port, faultMs(nodeTimeoutMs / 2), random(SLOW_LINK_MS_MAX));
             case LOSSY_LINK -> cluster.machines().losePacketsFor(port, random(2 * nodeTimeoutMs), LOST_SHARE);
@@ -189,6 +193,12 @@ final class Director {
         } else {
             restart(port, kind == Step.Kind.POWER_LOSS);
         }
+    }
+
+    private void hang(TrialDisk disk) {
+        disk.hang(ThreadLocalRandom.current().nextBoolean());
+        Pause.ms(random(nodeTimeoutMs + HANG_MS));
+        disk.recover();
     }
 
     private void restart(int port, boolean withoutPower) {

@@ -57,6 +57,8 @@ record Step(Kind kind, int node, Silence silence, int pauseMs, int slot, Moment 
         LAG(3),
         /** A primary falls silent, and an operator does not wait for the node timeout. */
         FORCED_FAILOVER(3),
+        /** A disk finishes no sync, and perhaps no write, often for longer than the node timeout. */
+        HANGING_DISK(2),
         JOIN(2), LEAVE(1),
         /** A node loses all files but nodes.conf. */
         LOST_DATA(2),

@@ -20,13 +20,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.random.RandomGenerator;
 
 /**
- * The disk of one node. It can be full or slow. When the process is killed, nothing more reaches the files. When the machine
+ * The disk of one node. It can be full, be slow or hang. When the process is killed, nothing more reaches the files. When the machine
  * loses its power, the files also lose what no sync has made durable: the ends of files, and the latest names of files.
  */
 public final class TrialDisk implements Disk {
@@ -44,6 +45,9 @@ public final class TrialDisk implements Disk {
     private volatile boolean notesSaves;
     private volatile int syncMs;
     private volatile boolean failsNextSync;
+    /** Complete unless the disk hangs. */
+    private volatile CompletableFuture<Void> recovery = CompletableFuture.completedFuture(null);
+    private volatile boolean writesHang;
     private final AtomicInteger failedSyncs = new AtomicInteger();
 
     /** The length up to which a file is durable, for files that were written. Guarded by this, as the next field. */
@@ -87,6 +91,23 @@ public final class TrialDisk implements Disk {
         syncMs(0);
     }
 
+    /**
+     * No sync ends before {@link #recover}, or before the process ends.
+     *
+     * @param alsoWrites whether no other change ends either, as when the cache of the operating system is full
+     */
+    public synchronized void hang(boolean alsoWrites) {
+        writesHang = alsoWrites;
+        if (recovery.isDone()) {
+            recovery = new CompletableFuture<>();
+        }
+    }
+
+    /** Returns false if the disk did not hang. */
+    public boolean recover() {
+        return recovery.complete(null);
+    }
+
     /** The next sync of an open file fails, and what it should have made durable may be lost. */
     public void failNextSync() {
         failsNextSync = true;
@@ -101,6 +122,7 @@ public final class TrialDisk implements Disk {
         full = false;
         syncMs = 0;
         failsNextSync = false;
+        recover();
         off(false);
     }
 
@@ -116,6 +138,7 @@ public final class TrialDisk implements Disk {
     /** The process ends: later changes fail. */
     public void cut() {
         off(true);
+        recover();
     }
 
     /** The machine loses its power. Call this after {@link #cut}. */
@@ -178,6 +201,9 @@ public final class TrialDisk implements Disk {
 
     private <T> T change(Change<T> change) throws IOException {
         Simulation.mayStall();
+        if (writesHang) {
+            recovery.join();
+        }
         power.readLock().lock();
         try {
             if (off) {
@@ -190,6 +216,7 @@ public final class TrialDisk implements Disk {
     }
 
     private void slow() {
+        recovery.join();
         try {
             Thread.sleep(syncMs);
         } catch (InterruptedException _) {

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A machine that an operator has named by an address, by a host name, or by the name that its nodes announce.
+ * A machine that an operator has named by an address, by a host name, by the name that its nodes announce, or by their
+ * {@code machine-name}.
  *
  * @param addresses the addresses of the name; empty if only the nodes know it
  */
@@ -29,7 +30,7 @@ public record Host(String name, Set<InetAddress> addresses) {
     public boolean has(NodeReport node) {
         String address = node.address().host();
         return address.equalsIgnoreCase(name) || node.hasEntry() && node.self().hostname().equalsIgnoreCase(name)
-                || !Collections.disjoint(addresses, resolved(address));
+                || node.location().host().equalsIgnoreCase(name) || !Collections.disjoint(addresses, resolved(address));
     }
 
     @Override

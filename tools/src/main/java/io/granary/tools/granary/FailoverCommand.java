@@ -8,6 +8,7 @@ import io.granary.tools.cluster.Failover.Manner;
 import io.granary.tools.cluster.Failover.Outcome;
 import io.granary.tools.cluster.Host;
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.Spreading;
 import io.granary.tools.cluster.StandaloneReport;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
@@ -93,6 +94,9 @@ final class FailoverCommand implements Callable<Integer> {
             Optional<Outcome> outcome = ok ? failover.run(replica, manner(), deadline) : Optional.empty();
             ok &= outcome.isPresent();
             facts.add(tell(replica, outcome));
+        }
+        if (ok && hostName != null) {
+            Spreading.avoid(survey.answering().stream().filter(Host.named(hostName)::has).toList(), options.access());
         }
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("ok", ok);

@@ -11,6 +11,7 @@ import io.granary.tools.cluster.Failover.Manner;
 import io.granary.tools.cluster.Finding;
 import io.granary.tools.cluster.Links;
 import io.granary.tools.cluster.NodeReport;
+import io.granary.tools.cluster.Spreading;
 import io.granary.tools.cluster.Survey;
 import java.io.IOException;
 import java.time.Instant;
@@ -119,6 +120,14 @@ public final class RollingUpgrade {
 
     /** Restarts all nodes. An exception says what has stopped the upgrade, and what the operator can do. */
     public Survey run() throws IOException {
+        try {
+            return restartAll();
+        } finally {
+            Spreading.pause(survey().answering(), 0, access);
+        }
+    }
+
+    private Survey restartAll() throws IOException {
         Survey survey = soundCluster();
         if (!remaining(survey).isEmpty()) {
             try (Links links = new Links(access.waiting(timeoutMs))) {
@@ -140,6 +149,7 @@ public final class RollingUpgrade {
             try (Links links = new Links(access.waiting(timeoutMs))) {
                 RestartRules.require(survey, links);
             }
+            pauseSpreading(survey);
             NodeReport next = remaining.getFirst();
             if (next.slots().isEmpty()) {
                 restart(next);
@@ -158,6 +168,11 @@ public final class RollingUpgrade {
         if (stopped.size() == 1 && !stopped.getFirst().id().isEmpty() && stopped.getFirst().slots().isEmpty()) {
             restart(stopped.getFirst());
         }
+    }
+
+    /** Otherwise the cluster might promote the node that restarts next. The pause outlasts a step and the wait for a sound cluster. */
+    private void pauseSpreading(Survey survey) {
+        Spreading.pause(survey.answering(), 2L * timeoutMs, access);
     }
 
     private void handOver(Survey survey, NodeReport primary) throws IOException {
@@ -193,6 +208,7 @@ public final class RollingUpgrade {
             // a node with much data may load for long, so only the time without progress counts
             if (!restart.progress().equals(seen)) {
                 seen = restart.progress();
+                pauseSpreading(survey);
                 deadline = Deadline.inMs(timeoutMs);
             }
             if (deadline.passed()) {

@@ -37,6 +37,8 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
         PARTITION,
         /** The disk of one node, or of all. */
         FULL_DISK,
+        /** No sync of one node ends. */
+        HANGING_DISK,
         /** The nodes have a new password, but use the old one for each other. Or only one node has the new one. */
         HALF_CHANGED_PASSWORD,
         FULL_MEMORY,
@@ -86,6 +88,7 @@ record Fault(Kind kind, int node, boolean variant, int thenMs) {
                 each.fullDisk(true);
                 tell(site, each, "BGSAVE");
             });
+            case HANGING_DISK -> server.disk().hang(false);
             case HALF_CHANGED_PASSWORD -> (variant ? all : List.of(server)).forEach(each -> {
                 tell(site, each, "CONFIG", "SET", "requirepass", Site.NEW_PASSWORD);
                 tell(site, each, "CLIENT", "KILL", "TYPE", "replica");

@@ -76,6 +76,7 @@ class HandOverAdviceTest extends WithOperator {
     void fixNamesAHandOverThatOnlyWaits() throws IOException {
         moveUntilTheGrant(Setting.PROMISE_ON_DISK, 3, 1);
         target.disk().syncMs(60_000);
+        Site.call(site.shards().get(1).getLast().port(), "CONFIG", "SET", "cluster-replica-no-failover", "yes");
 
         Run fix = operator.ask("fix");
 

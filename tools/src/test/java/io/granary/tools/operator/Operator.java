@@ -75,7 +75,7 @@ final class Operator {
         String advice = status.lines().findFirst().orElseThrow();
         Matcher start = START.matcher(advice);
         // the table has the nodes that the line only counts
-        if (start.find() && named(start.group(1).contains(" more") ? status : start.group(1)).stream().filter(site::revive).count() > 0) {
+        if (start.find() && named(start.group(1).contains(" more") ? status : start.group(1)).stream().filter(this::revive).count() > 0) {
             return;
         }
         if (advice.toLowerCase(Locale.ROOT).contains("repair the network")) {
@@ -84,6 +84,9 @@ final class Operator {
         if (advice.contains("Make room")) {
             named(advice).forEach(server -> server.fullDisk(false));
         }
+        if (advice.contains("Check the disk")) {
+            named(advice).forEach(server -> server.disk().recover());
+        }
         List<String> commands = COMMAND.matcher(advice).results().map(found -> found.group(1)).toList();
         if (!commands.isEmpty()) {
             // "if this does not help, run ..."
@@ -91,6 +94,11 @@ final class Operator {
         } else if (advice.contains("Wait ")) {
             Pause.ms(WAIT_MS);
         }
+    }
+
+    /** A node seems to be down while its only event loop waits for the disk. The operator finds that out at the machine. */
+    private boolean revive(SimulatedServer server) {
+        return site.revive(server) || server.disk().recover();
     }
 
     private List<SimulatedServer> named(String text) {

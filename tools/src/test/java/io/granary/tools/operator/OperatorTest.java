@@ -47,6 +47,10 @@ class OperatorTest extends WithOperator {
                 clients.work(site.setting().keepsAllWrites());
                 Simulation.note(fault.toString());
                 fault.strike(site);
+                if (fault.kind() == Kind.HANGING_DISK) {
+                    // the node notices it only with the next write
+                    clients.work(site.setting().keepsAllWrites());
+                }
                 Pause.ms(fault.thenMs());
             }
             Operator operator = new Operator(site, random);

@@ -199,8 +199,8 @@ class PromiseVerbTest extends ClusterStories {
     @Simulated
     void withZonesNoVerbLeavesAShardInOneZone() throws IOException {
         for (TrialNode primary : cluster.primaries()) {
-            primary.ask("CONFIG", "SET", "availability-zone", "a");
-            cluster.replicaOf(primary).ask("CONFIG", "SET", "availability-zone", "b");
+            primary.ask("CONFIG", "SET", "availability-zone", "a", "cluster-spread-primaries", "no");
+            cluster.replicaOf(primary).ask("CONFIG", "SET", "availability-zone", "b", "cluster-spread-primaries", "no");
         }
         assertThat(Run.expecting(0, "promise", any, "zones").out()).contains("linearizable; each write is in two zones");
         String primary = newcomer("--availability-zone", "a").address().toString();
