@@ -31,17 +31,19 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Six real nodes on three hosts keep the whole promise while each host in turn is cut off, and no operator acts. The clients use Unix sockets,
- * so they also reach the nodes that are cut off.
+ * Six real nodes on three hosts keep the whole promise while each host in turn is cut off, twice in each way, and no operator acts. The
+ * clients use Unix sockets, so they also reach the nodes that are cut off.
  */
 @Tag("soak")
 class LostMachineTest {
 
     private static final int HOSTS = 3;
+    private static final int ROUNDS = 2;
     private static final int NODES = 6;
     private static final int NODE_TIMEOUT_MS = 3000;
     private static final int GOAL_MS = NODE_TIMEOUT_MS + 1000;
@@ -59,6 +61,7 @@ class LostMachineTest {
     private volatile boolean over;
 
     @Test
+    @Timeout(900)
     void eachShardTakesWritesAgainInTimeAndTheHistoryIsLinearizable() throws IOException, InterruptedException, ExecutionException {
         List<Long> allWaitsMs = new ArrayList<>();
         try (ExecutorService threads = Executors.newCachedThreadPool(); TestHosts hosts = new TestHosts()) {
@@ -69,15 +72,10 @@ class LostMachineTest {
             awaitWhole();
             List<Future<?>> clients = new ArrayList<>();
             IntStream.range(0, NODES).forEach(node -> KEYS.forEach(key -> clients.add(threads.submit(() -> work(node, key)))));
-            for (int host = 0; host < HOSTS; host++) {
-                awaitWrites(nowMs());
-                hosts.cutOff(host);
-                long cutMs = nowMs();
-                List<Long> waitsMs = awaitWrites(cutMs + IN_FLIGHT_MS).stream().map(endMs -> endMs - cutMs).toList();
-                System.out.println("without host " + host + ", the shards take writes after " + waitsMs + " ms");
-                allWaitsMs.addAll(waitsMs);
-                hosts.connect(host);
-                awaitWhole();
+            for (TestHosts.Cut cut : TestHosts.Cut.values()) {
+                for (int turn = 0; turn < ROUNDS * HOSTS; turn++) {
+                    allWaitsMs.addAll(lose(hosts, turn % HOSTS, cut));
+                }
             }
             awaitWrites(nowMs());
             over = true;
@@ -90,6 +88,20 @@ class LostMachineTest {
         assertThat(allWaitsMs).as("waits of the shards; logs in %s", folder).allMatch(waitMs -> waitMs < GOAL_MS);
     }
 
+    /** Returns for each shard how long it took no write. */
+    private List<Long> lose(TestHosts hosts, int host, TestHosts.Cut cut) throws IOException {
+        awaitWrites(nowMs());
+        hosts.cutOff(host, cut);
+        long cutMs = nowMs();
+        List<Long> waitsMs = awaitWrites(cutMs + IN_FLIGHT_MS).stream().map(endMs -> endMs - cutMs).toList();
+        hosts.connectAll();
+        long healedMs = nowMs();
+        awaitWhole();
+        System.out.println(cut + " of host " + host + ": the shards take writes after " + waitsMs + " ms, and the primaries are spread "
+                + (nowMs() - healedMs) + " ms after its return");
+        return waitsMs;
+    }
+
     private void start(TestHosts hosts, int node) throws IOException {
         Path own = Files.createDirectory(folder.resolve("node" + node));
         String seeds = IntStream.range(0, NODES).mapToObj(seed -> TestHosts.address(seed % HOSTS) + ":" + port(seed)).collect(Collectors.joining(" "));
@@ -99,17 +111,15 @@ class LostMachineTest {
                 protected-mode no
                 unixsocket %s
                 dir %s
-                machine-name host%d
                 cluster-enabled yes
                 cluster-seed-nodes %s
                 cluster-init-primaries 3
                 cluster-init-replicas 1
                 cluster-node-timeout %d
                 repl-diskless-sync-delay 0
-                cluster-write-quorum majority
-                cluster-linearizable-reads yes
-                cluster-replica-exclusion yes
-                """.formatted(TestHosts.address(node % HOSTS), port(node), socket(node), own, node % HOSTS, seeds, NODE_TIMEOUT_MS));
+                cluster-promise on
+                appendonly yes
+                """.formatted(TestHosts.address(node % HOSTS), port(node), socket(node), own, seeds, NODE_TIMEOUT_MS));
         hosts.start(node % HOSTS, List.of(Path.of("../target/dist/bin/granary-server").toAbsolutePath().toString(),
                 own.resolve("granary.conf").toString()), own.resolve("log"));
     }

@@ -16,13 +16,30 @@ import java.util.List;
 final class TestHosts implements AutoCloseable {
 
     private final String ip = Programs.find("ip").toString();
+    private final String nft = Programs.find("nft").toString();
     private final String prefix = "granary-" + ProcessHandle.current().pid() + "-";
     private final String ofSwitch = prefix + "switch";
     private final List<String> namespaces = new ArrayList<>();
     private final List<Process> processes = new ArrayList<>();
+    private int count;
+
+    /** What becomes of the packets to and from a host that is cut off. */
+    enum Cut {
+        DROP("ip protocol tcp drop"),
+        /** The resets themselves pass. */
+        RESET("tcp flags & rst == 0 reject with tcp reset"),
+        ICMP("ip protocol tcp reject with icmp type port-unreachable");
+
+        private final String rule;
+
+        Cut(String rule) {
+            this.rule = rule;
+        }
+    }
 
     /** Creates the switch and so many hosts. */
     void create(int hosts) throws IOException {
+        count = hosts;
         addNamespace(ofSwitch);
         ip("-n", ofSwitch, "link", "add", "bridge0", "up", "type", "bridge");
         for (int host = 0; host < hosts; host++) {
@@ -32,7 +49,8 @@ final class TestHosts implements AutoCloseable {
             ip("-n", name, "address", "add", address(host) + "/24", "dev", "eth0");
             ip("-n", name, "link", "set", "eth0", "up");
             ip("-n", name, "link", "set", "lo", "up");
-            connect(host);
+            ip("-n", ofSwitch, "link", "set", "port" + host, "master", "bridge0");
+            nft(host, "add table ip faults; add chain ip faults wall { type filter hook input priority 0; }");
         }
     }
 
@@ -48,13 +66,21 @@ final class TestHosts implements AutoCloseable {
         processes.add(new ProcessBuilder(words).redirectErrorStream(true).redirectOutput(output.toFile()).start());
     }
 
-    /** The switch drops all packets of a host. No connection is refused or reset. */
-    void cutOff(int host) throws IOException {
-        ip("-n", ofSwitch, "link", "set", "port" + host, "nomaster");
+    /** The firewall of a host turns away all others, and theirs turn it away. */
+    void cutOff(int lost, Cut cut) throws IOException {
+        for (int host = 0; host < count; host++) {
+            nft(host, "add rule ip faults wall " + (host == lost ? "iifname eth0" : "ip saddr " + address(lost)) + " " + cut.rule);
+        }
     }
 
-    void connect(int host) throws IOException {
-        ip("-n", ofSwitch, "link", "set", "port" + host, "master", "bridge0");
+    void connectAll() throws IOException {
+        for (int host = 0; host < count; host++) {
+            nft(host, "flush chain ip faults wall");
+        }
+    }
+
+    private void nft(int host, String commands) throws IOException {
+        ip("netns", "exec", prefix + host, nft, commands);
     }
 
     private void addNamespace(String name) throws IOException {
