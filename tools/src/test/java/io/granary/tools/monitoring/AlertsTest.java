@@ -263,7 +263,8 @@ class AlertsTest {
         TestCertificates certificates = TestCertificates.in(folder);
         long endMs;
         try (InputStream file = Files.newInputStream(certificates.file("node.crt"))) {
-            endMs = ((X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(file)).getNotAfter().getTime();
+            endMs = ((X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(file)).getNotAfter()
+                    .toInstant().toEpochMilli();
         }
         expectAt("certificate-ends-soon", certificates, endMs - TimeUnit.DAYS.toMillis(2), "CertificateExpires");
         expectAt("certificate-has-ended", certificates, endMs + TimeUnit.MINUTES.toMillis(1), "CertificateExpired");
