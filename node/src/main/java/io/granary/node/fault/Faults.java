@@ -105,17 +105,21 @@ public final class Faults {
 
     /** Reports an exception that has ended a thread or one of its tasks. */
     void inThread(String name, Throwable fault, boolean fatal) {
-        if (closing && fault instanceof RejectedExecutionException) {
-            return;
-        }
-        if (fatal) {
+        if (fatal && !isDueToClosing(fault)) {
             fatal("the thread " + name, fault);
         } else {
             report("the thread " + name, fault);
         }
     }
 
+    private boolean isDueToClosing(Throwable fault) {
+        return closing && fault instanceof RejectedExecutionException;
+    }
+
     private void report(String where, Throwable fault, boolean fatal) {
+        if (!fatal && isDueToClosing(fault)) {
+            return;
+        }
         count.increment();
         lastMs = clock.unixMs();
         if (fatal) {

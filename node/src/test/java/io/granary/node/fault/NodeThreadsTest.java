@@ -94,6 +94,7 @@ class NodeThreadsTest {
     @Test
     void aRefusedTaskIsNoFaultWhileTheNodeStops() throws InterruptedException {
         faults.closing();
+        faults.report("a client", new RejectedExecutionException());
         threads.vital().start("role", () -> {
             throw new RejectedExecutionException();
         }).join();
