@@ -166,7 +166,10 @@ groups:
   - name: granary-info
     rules:
       - alert: NodeNotice
-        expr: granary_problem_slots{effect="none", code!~"promise-short|one-copy"}
+        expr: >-
+          granary_problem_slots{effect="none", code!~"promise-short|one-copy"}
+          unless (granary_problem_slots{code="certificate-expires"}
+          and on (job, instance) granary_tls_certificate_expires_in_seconds < 3 * 86400)
         for: 5m
         labels: {severity: info}
         annotations:
