@@ -76,6 +76,12 @@ public record BusSecrets(List<String> secrets, boolean optional) {
             return true;
         }
 
+        /** Quotes inside the value are part of the secret, as with CONFIG SET. */
+        @Override
+        public List<String> wordsInFile(String value) {
+            return BusSecrets.words(value);
+        }
+
         @Override
         public List<RewriteLine> rewrite(Directive directive, String value) {
             return FreeText.OPTIONAL.rewrite(directive, value);

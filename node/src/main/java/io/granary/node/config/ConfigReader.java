@@ -196,8 +196,7 @@ final class ConfigReader {
         }
         List<String> words = values;
         if (syntax.takesManyWords() && values.size() == 1 && !values.getFirst().isEmpty()) {
-            List<String> inside = ConfigLine.words(values.getFirst());
-            words = inside == null ? List.of() : inside;
+            words = syntax.wordsInFile(values.getFirst());
         }
         boolean first = assigned.add(setting.name()) && syntax.linesAddUp();
         configuration.assignFromFile(setting, syntax.parse(words, first ? "" : setting.raw()));

@@ -28,6 +28,12 @@ public interface ValueSyntax {
         return value.isEmpty() ? List.of() : Arrays.asList(value.split(" ", -1));
     }
 
+    /** The arguments inside the only value of a line, for a directive that takes several. As in Redis, unbalanced quotes give none. */
+    default List<String> wordsInFile(String value) {
+        List<String> words = ConfigLine.words(value);
+        return words == null ? List.of() : words;
+    }
+
     /** Whether several lines of a file add up. The first line then replaces the default. */
     default boolean linesAddUp() {
         return false;

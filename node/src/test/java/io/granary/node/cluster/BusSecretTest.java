@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeView;
+import io.granary.node.config.BadValueException;
+import io.granary.node.config.BusSecrets;
 import io.granary.node.config.Configuration;
 import io.granary.node.embedded.EmbeddedCluster;
 import io.granary.node.embedded.EmbeddedNode;
@@ -15,9 +17,13 @@ import io.granary.node.problem.Effect;
 import io.granary.node.problem.ProblemCode;
 import io.granary.node.problem.Reported;
 import io.granary.node.simulation.Simulated;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Clusters with {@code cluster-bus-secret}. */
 class BusSecretTest {
@@ -109,6 +115,18 @@ class BusSecretTest {
         }
         assertThatThrownBy(() -> Configuration.of("--cluster-bus-secret", FIRST, "short"))
                 .hasMessageContaining("at least 16 characters").hasMessageNotContaining(FIRST);
+    }
+
+    @Test
+    void quotesArePartOfTheSecret(@TempDir Path folder) throws IOException, BadValueException {
+        String file = Files.createFile(folder.resolve("granary.conf")).toString();
+        for (String secret : List.of(FIRST + "'s", '"' + FIRST, "'" + FIRST + "'", '"' + FIRST + "\\n\"")) {
+            assertThat(BusSecrets.of(Configuration.of("--cluster-bus-secret", secret)).secrets()).containsExactly(secret);
+            Configuration running = Configuration.of(file);
+            running.set(List.of("cluster-bus-secret", secret + " " + SECOND), true);
+            running.rewrite();
+            assertThat(BusSecrets.of(Configuration.of(file)).secrets()).containsExactly(secret, SECOND);
+        }
     }
 
     @Test
