@@ -3,14 +3,21 @@ package io.granary.node.dispatch;
 import io.granary.node.routing.Router;
 import io.granary.persistence.rdb.MisplacedKeys;
 import io.granary.resp.Request;
+import io.granary.slots.Slot;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.granary.slots.command.KeyFlag;
 import io.granary.slots.keyspace.Keyspace;
 import io.granary.slots.keyspace.SlotStore;
 import io.granary.slots.keyspace.ValueType;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,9 +29,13 @@ final class MisplacedWrites {
     private static final int WARNINGS_MAX = 100;
     private static final int SHOWN_BYTES = 128;
     private static final int CREATING = KeyFlag.bits(KeyFlag.INSERT, KeyFlag.UPDATE);
+    private static final String IN_SLOT_0 = MisplacedKeys.PREFIX + "{06S}:0:";
 
     private final Keyspace keyspace;
     private final StreamFollower follower;
+    /** The commands that {@link #confine} has warned of. */
+    private final Set<String> confined = new HashSet<>();
+    private MemorySegment scratch = MemorySegment.NULL;
     private int warnings;
     private long excusedErrors;
 
@@ -33,21 +44,57 @@ final class MisplacedWrites {
         this.follower = follower;
     }
 
-    /**
-     * Whether a request is left out, because it has only written a misplaced key.
-     *
-     * @throws StreamException for any other write to several slots, because it would misplace keys here
-     */
-    boolean leavesOut(Unit unit) throws StreamException {
-        if (unit.slot() >= Router.NO_KEYS || !unit.has(CommandFlag.WRITE)) {
+    /** Whether a request is left out, because it has only written a misplaced key. */
+    boolean leavesOut(Unit unit) {
+        if (!writesSeveralSlots(unit) || !unit.command().name().startsWith("GEORADIUS")) {
             return false;
-        }
-        if (!unit.command().name().startsWith("GEORADIUS")) {
-            throw StreamException.inapplicable("'" + unit.command().fullName() + "' has keys of several slots (load such a file without "
-                    + "cluster mode, and run BGREWRITEAOF)");
         }
         warn("Left out the result of a GEORADIUS of", unit.request(), 1);
         return true;
+    }
+
+    private static boolean writesSeveralSlots(Unit unit) {
+        return unit.slot() < Router.NO_KEYS && unit.has(CommandFlag.WRITE);
+    }
+
+    /**
+     * Turns a write to several slots, which comes from the file of a single server, into a write to slot 0. Release 0.3.0 has run it
+     * there, and the requests that it has appended rely on the result. The keys of other slots get names that belong to slot 0.
+     */
+    void confine(Unit unit) {
+        if (!writesSeveralSlots(unit)) {
+            return;
+        }
+        if (confined.add(unit.command().name())) {
+            follower.warn("'" + unit.command().fullName() + "' has keys of several slots, so it runs in slot 0, and uses " + IN_SLOT_0
+                    + "NAME in place of each key of another slot. To get the data of a single server, load its file without cluster mode,"
+                    + " and run BGREWRITEAOF");
+        }
+        Request request = unit.request();
+        BitSet foreign = new BitSet();
+        unit.command().keys(request, (key, _) -> foreign.set(key, Slot.of(request.bytes(), request.offset(key), request.length(key)) != 0));
+        Request copy = renamed(request, foreign);
+        unit.set(copy, unit.command(), 0, Unit.hash(keyspace, unit.command(), copy));
+    }
+
+    /** A copy of a request with the prefix before some arguments. It is valid until the next call. */
+    private Request renamed(Request request, BitSet arguments) {
+        byte[] prefix = IN_SLOT_0.getBytes(StandardCharsets.US_ASCII);
+        int size = Math.toIntExact(request.size() + (long) prefix.length * arguments.cardinality());
+        if (scratch.byteSize() < size) {
+            scratch = Arena.ofAuto().allocate(Math.max(size, 2 * scratch.byteSize()));
+        }
+        Request copy = new Request();
+        copy.begin(scratch);
+        int at = 0;
+        for (int i = 0; i < request.count(); i++) {
+            int added = arguments.get(i) ? prefix.length : 0;
+            MemorySegment.copy(prefix, 0, scratch, ValueLayout.JAVA_BYTE, at, added);
+            MemorySegment.copy(request.bytes(), request.offset(i), scratch, (long) at + added, request.length(i));
+            copy.add(at, added + request.length(i));
+            at += copy.length(i);
+        }
+        return copy;
     }
 
     /**

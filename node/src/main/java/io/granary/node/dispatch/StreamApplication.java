@@ -151,6 +151,7 @@ public final class StreamApplication implements AppliedStream {
         boolean news = command == null ? isNews(request) || frees(request) || isLeftOut(request) : misplaced.leavesOut(unit);
         if (!asks && !news) {
             requireApplicable(unit);
+            misplaced.confine(unit);
         }
         boolean open = caller.transaction().open();
         if (open && !news && !Admission.runsInsideMulti(command)) {

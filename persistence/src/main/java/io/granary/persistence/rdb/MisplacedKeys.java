@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MisplacedKeys {
 
-    private static final String PREFIX = "__granary:misplaced:";
+    /** The beginning of the name that a misplaced key gets. */
+    public static final String PREFIX = "__granary:misplaced:";
+
     private static final int SHOWN_BYTES_MAX = 128;
 
     /** The usual slots of the source. The fault needed a key that is named like a keyword, in the same slot. */

@@ -1,7 +1,6 @@
 package io.granary.tools.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.TestNode;
@@ -93,9 +92,20 @@ final class MisplacedKeysTest {
     }
 
     @Test
-    void aFileOfAServerWithoutSlotsMisplacesNoKeys() throws IOException {
-        appendOnlyFile(rdb("c=1"), requests("MSET a 1 b 2"));
-        assertThatThrownBy(() -> start("yes").close()).hasMessageContaining("'mset' has keys of several slots");
+    void aFileOfAServerWithoutSlotsLosesNoKey() throws IOException {
+        appendOnlyFile(rdb("{06S}gone=1 b=real c=real"), requests("MSET a 1 b 2 {06S} real", "DEL c {06S}gone",
+                "MULTI", "MSET x real y 4", "RENAME x {06S}x", "SET y real", "EXEC", "RPUSH a real"));
+        String prefix = "__granary:misplaced:{06S}:0:";
+        for (int starts = 1; starts <= 2; starts++) {
+            try (TestNode node = start("yes"); Connection client = connect(node)) {
+                for (String read : List.of("GET {06S}", "GET {06S}x", "GET b", "GET c", "GET y", "LINDEX a 0")) {
+                    assertThat(client.cli(read.split(" "))).as(read).isEqualTo("\"real\"");
+                }
+                assertThat(client.cli("GET", "{06S}gone")).isEqualTo("(nil)");
+                assertThat(client.cli("INCR", prefix + "b")).isEqualTo("(integer) " + (2 + starts));
+                assertThat(node.log()).contains("'mset' has keys of several slots", prefix);
+            }
+        }
     }
 
     private TestNode start(String appendOnly) {
