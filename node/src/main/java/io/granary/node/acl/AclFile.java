@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -52,6 +53,7 @@ public final class AclFile {
                     .toString();
         }
         users.replaceAll(reader.loaded);
+        users.notePasswords(reader.applied);
         saved = lines();
         return "";
     }
@@ -72,6 +74,7 @@ public final class AclFile {
     private final class Reader {
 
         private final Map<String, UserRules> loaded = new HashMap<>();
+        private final List<String> applied = new ArrayList<>();
         private final StringBuilder errors = new StringBuilder();
         private int number;
 
@@ -103,6 +106,7 @@ public final class AclFile {
                 String rule = trimmed(argument, "\t\r\n");
                 try {
                     rules.apply(rule);
+                    applied.add(rule);
                 } catch (BadRuleException refusal) {
                     if (refusal.problem() == Problem.UNKNOWN_COMMAND) {
                         errors.append(place).append(": Error in applying operation '").append(rule).append("': ")

@@ -6,10 +6,12 @@ import io.granary.slots.command.CommandTable;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,8 @@ public final class Users {
     private final BooleanSupplier allChannels;
     /** In the order of their bytes. */
     private final Map<String, User> byName = new ConcurrentSkipListMap<>();
+    /** The passwords that files have named in plain text, by their hashes. */
+    private final Map<String, String> declaredPasswords = new ConcurrentHashMap<>();
     private final AclLog log;
     private final User defaultUser;
     private volatile @Nullable UserListener listener;
@@ -135,6 +139,19 @@ public final class Users {
     public synchronized void declare(String name, List<String> rules) throws BadRuleException {
         UserRules declared = applied(newRules(), rules);
         byName.computeIfAbsent(name, _ -> new User(name, declared)).rules(declared);
+        notePasswords(rules);
+    }
+
+    /** Keeps the passwords in rules of a file that are in force now, and forgets those that no user has any more. */
+    synchronized void notePasswords(List<String> rules) {
+        rules.stream().filter(rule -> rule.startsWith(">")).map(rule -> rule.substring(1))
+                .forEach(password -> declaredPasswords.put(PasswordHash.of(password), password));
+        declaredPasswords.keySet().retainAll(all().stream().flatMap(user -> user.rules().passwords().stream()).collect(Collectors.toSet()));
+    }
+
+    /** The password of a hash; null unless the configuration or the ACL file has named it in plain text. */
+    public @Nullable String declaredPassword(String hash) {
+        return declaredPasswords.get(hash);
     }
 
     /**

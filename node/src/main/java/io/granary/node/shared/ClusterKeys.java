@@ -4,6 +4,7 @@ import io.granary.node.acl.Hmac;
 import io.granary.node.acl.PasswordHash;
 import io.granary.node.acl.User;
 import io.granary.node.acl.Users;
+import io.granary.node.config.BusSecrets;
 import io.granary.node.config.Configuration;
 import io.granary.node.network.Login;
 import java.nio.charset.StandardCharsets;
@@ -20,9 +21,10 @@ import org.jspecify.annotations.Nullable;
  * The passwords with which nodes prove to each other that they belong to the same cluster: {@code masterauth}, and those of the user
  * {@code masteruser}.
  *
- * <p>Backups and ACL LIST show the hash of a password, so a proof needs the password itself. A node has it from {@code masterauth} or
- * {@code requirepass}. After ACL SETUSER, the nodes have only the hash of the new password. Until {@code masterauth} is changed, too, they
- * prove that they know both: its value, and that hash.
+ * <p>Backups and ACL LIST show the hash of a password, so a proof needs the password itself. A node has it from {@code masterauth},
+ * {@code requirepass} or a user line. After ACL SETUSER, the nodes have only the hash of the new password. Until {@code masterauth} is
+ * changed, too, they prove that they know both: its value, and that hash. The secret of the bus completes a hash in the same way. It gives
+ * nothing away, because a host with this secret can get {@code masterauth} anyway.
  */
 final class ClusterKeys {
 
@@ -38,7 +40,7 @@ final class ClusterKeys {
      * What a node has to know to prove that it may act as a user.
      *
      * @param hash the SHA-256 of a password of the user, as the ACL keeps it
-     * @param password this password, or else {@code masterauth}; empty if this node has neither
+     * @param password this password, {@code masterauth} or a secret of the bus; empty if this node lacks it
      * @param former whether the nodes have another password now
      */
     record Key(String user, String hash, String password, boolean former) {
@@ -98,7 +100,23 @@ final class ClusterKeys {
         Stream.concat(Stream.of(login.password(), configuration.text("requirepass").raw()), formerLogins().stream().map(Login::password))
                 .forEach(password -> byHash.put(PasswordHash.of(password), password));
         String substitute = login.name().equals(name) ? login.password() : "";
-        return hashes(name).stream().map(hash -> new Key(name, hash, byHash.getOrDefault(hash, substitute), false)).toList();
+        Set<Key> accepted = new LinkedHashSet<>();
+        for (String hash : hashes(name)) {
+            String declared = users.declaredPassword(hash);
+            if (declared != null) {
+                accepted.add(new Key(name, hash, declared, false));
+            }
+            accepted.add(new Key(name, hash, byHash.getOrDefault(hash, substitute), false));
+            BusSecrets.of(configuration).secrets().forEach(secret -> accepted.add(new Key(name, hash, secret, false)));
+        }
+        return List.copyOf(accepted);
+    }
+
+    /** The present keys, if this node has only the hash of a password. Then it may have no key in common with another member. */
+    List<Key> doubtful() {
+        List<Key> present = known().stream().filter(key -> !key.former()).toList();
+        List<String> complete = present.stream().map(key -> PasswordHash.of(key.password())).toList();
+        return present.stream().allMatch(key -> complete.contains(key.hash())) ? List.of() : present;
     }
 
     /** The hashes of the passwords of a user, if the user may see the document. */

@@ -9,6 +9,7 @@ import io.granary.node.fault.NodeThreads;
 import io.granary.node.log.NodeLog;
 import io.granary.node.network.NodeConnection;
 import io.granary.node.network.NodeConnector;
+import io.granary.node.shared.ClusterKeys.Key;
 import io.granary.node.system.Clock;
 import io.granary.resp.Frame;
 import java.io.IOException;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * Makes the documents of this node and of the others equal. A node that hears of an unknown version asks for the document at once. If
  * the other node only has an older version, it will ask itself. If it has not done so after a moment, perhaps because its password is
  * not valid here any more, this node asks, and brings it the new password.
+ *
+ * <p>A node with {@linkplain ClusterKeys#doubtful doubtful keys} also asks nodes with the same version, until it has succeeded once. So the
+ * operator learns of a missing password before a change stays on one node.
  */
 final class SharedNodes {
 
@@ -63,6 +67,9 @@ final class SharedNodes {
     private final Set<NodeId> ahead = ConcurrentHashMap.newKeySet();
     /** Guarded by this object. */
     private final Map<NodeId, Attempt> attempts = new HashMap<>();
+    private volatile List<Key> doubtfulKeys = List.of();
+    /** For each node, the doubtful keys at the latest successful exchange. */
+    private final Map<NodeId, List<Key>> provenKeys = new ConcurrentHashMap<>();
 
     /** The latest exchange with a node, or the moment when this node has noticed the other version. */
     private static final class Attempt {
@@ -133,14 +140,21 @@ final class SharedNodes {
     void exchange() {
         others().forEach(node -> sharing.state().heard(versions.getOrDefault(node.id(), "")));
         String mine = sharing.document().version();
+        doubtfulKeys = keys.doubtful();
         for (NodeView node : others()) {
             String theirs = versions.getOrDefault(node.id(), "");
             if (theirs.equals(mine)) {
                 caughtUpWith.add(node.id());
-            } else if (!theirs.isEmpty() && begin(node, theirs)) {
+            }
+            if (!theirs.isEmpty() && (!theirs.equals(mine) || isUnproven(node.id())) && begin(node, theirs)) {
                 threads.startVirtual("shared-exchange", () -> exchange(node));
             }
         }
+    }
+
+    private boolean isUnproven(NodeId node) {
+        List<Key> doubtful = doubtfulKeys;
+        return !doubtful.isEmpty() && !older.isOlder(node) && !doubtful.equals(provenKeys.get(node));
     }
 
     private List<NodeView> others() {
@@ -164,11 +178,14 @@ final class SharedNodes {
 
     private void exchange(NodeView node) {
         String failure = null;
+        // an older node needs only the hash, so its answer proves no key
+        List<Key> tried = older.isOlder(node.id()) ? List.of() : doubtfulKeys;
         // with a password, the seal of the exchange names the node
         try (NodeConnection peer = connector.openStranger(node, keys.isOpen())) {
             if (new DocumentExchange(peer, node.id(), keys, older).run(sharing.state())) {
                 caughtUpWith.add(node.id());
                 ahead.remove(node.id());
+                provenKeys.put(node.id(), tried);
             }
         } catch (IOException | RuntimeException reason) {
             failure = String.valueOf(reason.getMessage());
@@ -201,13 +218,13 @@ final class SharedNodes {
         return attempt.failures;
     }
 
-    /** The reachable nodes with another document, with which the exchange fails again and again. Each address has the reason. */
+    /** The reachable nodes with which a necessary exchange fails again and again. Each address has the reason. */
     synchronized Map<String, String> failures() {
         Map<String, String> failures = new TreeMap<>();
         attempts.forEach((id, attempt) -> {
             NodeView node = attempt.failures < FAILURES_LOGGED ? null : cluster.view().node(id);
             if (node != null && node.linked() && !node.is(NodeFlag.PFAIL) && !node.is(NodeFlag.FAIL)
-                    && !sharing.document().version().equals(versions.get(id))) {
+                    && (isUnproven(id) || !sharing.document().version().equals(versions.get(id)))) {
                 failures.put(node.address(), attempt.failure);
             }
         });
