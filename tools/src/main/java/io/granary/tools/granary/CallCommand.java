@@ -63,16 +63,8 @@ final class CallCommand implements Callable<Integer> {
                 }
             }
         }
-        if (endsWithOptions()
-                && replies.stream().anyMatch(reply -> String.valueOf(reply.get("error")).contains("wrong number of arguments"))) {
-            options.screen().warn("granary: the last words count as options. To send them, " + CallWords.ADVICE);
-        }
         options.screen().print(Map.of("replies", replies));
         return failed ? ExitCode.FAILED : ExitCode.OK;
-    }
-
-    private boolean endsWithOptions() {
-        return !options.spec().root().commandLine().getParseResult().originalArgs().getLast().equals(words.getLast());
     }
 
     private boolean ask(NodeReport node, List<String> command, Links links, List<Map<String, Object>> replies) {

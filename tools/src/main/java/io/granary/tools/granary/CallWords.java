@@ -10,12 +10,12 @@ import picocli.CommandLine.ParameterException;
 /**
  * Separates the command of {@code granary call} from the options. The parser would read the ACL rule {@code -acl} as {@code -a cl}.
  *
- * <p>Options stand before the command, or with their exact names after its last word. An option in the middle could also be data, so the
- * call is refused. All other words belong to the command.
+ * <p>Options stand before the command, or with their exact names after its last word. There they could also be data, so the user gets a
+ * notice. A call with an option in the middle is refused. All other words belong to the command.
  */
 final class CallWords {
 
-    static final String ADVICE = "write -- before the command, and the options of granary before that";
+    private static final String ADVICE = "write -- before the command, and the options of granary before that";
 
     private final CommandSpec call;
     private final List<String> words;
@@ -43,8 +43,8 @@ final class CallWords {
                     name(words.get(end)) + " may be an option or a word of the command: " + ADVICE);
         }
         List<String> options = words.subList(end, optionsEnd);
-        if (!options.isEmpty() && !options.getFirst().startsWith("--")) {
-            call.commandLine().getErr().println("granary: " + name(options.getFirst()) + " counts as an option. To send it, " + ADVICE);
+        if (end < words.size()) {
+            call.commandLine().getErr().println("granary: " + name(words.get(end)) + " counts as an option. To send it, " + ADVICE);
         }
         List<String> separated = new ArrayList<>(words.subList(0, start));
         separated.addAll(options);

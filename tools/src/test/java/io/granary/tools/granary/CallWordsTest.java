@@ -48,6 +48,9 @@ class CallWordsTest {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(1)) {
             String node = cluster.node(0).address();
             assertThat(Run.expecting(0, "call", node, "RPUSH", "l", "a", "-y").err()).contains("-y counts as an option");
+            assertThat(Run.expecting(0, "call", node, "RPUSH", "l", "ls", "--json").err()).containsOnlyOnce("--json counts as an option");
+            assertThat(Run.expecting(0, "call", node, "RPUSH", "l", "rm", "--", "-f").err()).contains("-- counts as an option");
+            assertThat(Run.expecting(0, "call", node, "--json", "--", "RPUSH", "l", "--", "-f").err()).isEmpty();
             assertThat(Run.expecting(1, "call", node, "SET", "k", "--json").err()).contains("write -- before the command");
             assertThat(Run.expecting(1, "call", node, "SET", "k").err()).isEmpty();
         }
