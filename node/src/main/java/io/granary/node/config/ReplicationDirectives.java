@@ -50,7 +50,8 @@ final class ReplicationDirectives {
                     "Seconds without replicas after which the primary frees the backlog; 0 for never. A site of a pair keeps it.").effective(),
             number("replica-priority", 0, Integer.MAX_VALUE, 100,
                     "Which replica takes over: the lowest number first, unless another one has newer data. With 0, a replica takes over "
-                            + "only if an operator names it, or if no other one can replace a primary that ends.")
+                            + "only if an operator names it, or if no other one can replace a primary that ends. "
+                            + "FAILOVER without a cluster ignores it, as in Redis: name the replica with TO.")
                     .alias("slave-priority").effective().ofNode(),
             number("replica-warmup-delay", 0, Integer.MAX_VALUE, 300, "A directive of Granary 0.2.").fixed(),
             number("min-replicas-to-write", 0, Integer.MAX_VALUE, 0,
