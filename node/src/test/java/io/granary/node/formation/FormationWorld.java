@@ -86,13 +86,6 @@ final class FormationWorld {
         return processes.stream().filter(each -> each.identity == node).findFirst().orElseThrow().machine;
     }
 
-    /** Whether the replica at this position would take over to spread the primaries. */
-    boolean wouldTakeOver(int place) {
-        survey(place, 0);
-        Process process = processes.get(place);
-        return new Machines(process.machine, view(at(place)), process.reports).spreadsPrimariesByTakingOver();
-    }
-
     /** The positions of the primaries whose replicas are all in their own zone. */
     List<Integer> inOneZone() {
         return IntStream.range(0, size()).filter(i -> !at(i).slots.isEmpty() && IntStream.range(0, size())

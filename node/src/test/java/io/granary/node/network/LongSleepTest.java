@@ -2,6 +2,7 @@ package io.granary.node.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.granary.node.kit.TestFaults;
 import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SelectStrategy;
@@ -27,8 +28,8 @@ final class LongSleepTest {
             looks.incrementAndGet();
             return hasTasks ? ready.get() : SelectStrategy.SELECT;
         };
-        try (MultiThreadIoEventLoopGroup group =
-                new MultiThreadIoEventLoopGroup(1, new ClientThreads(), EpollIoHandler.newFactory(0, () -> counting))) {
+        try (MultiThreadIoEventLoopGroup group = new MultiThreadIoEventLoopGroup(
+                1, new ClientThreads(TestFaults.threads()), EpollIoHandler.newFactory(0, () -> counting))) {
             EventLoop loop = group.next();
             LongSleep.allow(loop);
             TimeUnit.MILLISECONDS.sleep(SLEEP_MS);
