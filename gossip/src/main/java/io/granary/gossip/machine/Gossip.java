@@ -32,6 +32,7 @@ import io.granary.gossip.members.Membership;
 import io.granary.gossip.members.Pinging;
 import io.granary.gossip.members.RollCall;
 import io.granary.gossip.nodesfile.NodesFile;
+import io.granary.gossip.ownership.AbsentSource;
 import io.granary.gossip.ownership.IgnoredClaims;
 import io.granary.gossip.ownership.SlotClaims;
 import io.granary.gossip.ownership.SlotMoves;
@@ -81,6 +82,7 @@ public final class Gossip {
     private final Operators operators;
     private final HandOver handOver;
     private final UnconfirmedClaims unconfirmed;
+    private final AbsentSource absence;
     private final Views views;
     private final StoredState stored;
     private final NodesFile.@Nullable Loaded loaded;
@@ -132,7 +134,8 @@ public final class Gossip {
         this.migration = new ReplicaMigration(state, role);
         this.unconfirmed = new UnconfirmedClaims(state, messages, safety.unresolved());
         IgnoredClaims ignoredClaims = new IgnoredClaims(state);
-        SlotClaims claims = new SlotClaims(state, messages, role, ignoredClaims, unconfirmed, known);
+        this.absence = new AbsentSource(state);
+        SlotClaims claims = new SlotClaims(state, messages, role, ignoredClaims, unconfirmed, known, absence);
         this.health = new ClusterHealth(state);
         this.links = new Links(state, messages);
         this.pinging = new Pinging(state, messages, links, health);
@@ -258,6 +261,7 @@ public final class Gossip {
         safety.step();
         election.step();
         recall.step();
+        absence.step();
         handOver.step();
         epochOrders.step();
         unconfirmed.step();

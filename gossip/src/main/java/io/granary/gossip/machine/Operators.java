@@ -86,7 +86,6 @@ final class Operators {
 
     /** To be called after every input. */
     void step() {
-        moves.step();
         claims.removeIf(claim -> {
             Outcome outcome = state.nowMs > claim.untilMs ? error("No majority of masters has answered, please try again") : proceed(claim);
             if (outcome != null) {
@@ -333,8 +332,11 @@ final class Operators {
 
     private Outcome fromPrimary(OperatorRequest.SetSlot request) {
         if (state.myself.isReplica()) {
+            if (request instanceof OperatorRequest.SetSlotMigrating(_, String target) && NodeId.isValid(target)) {
+                membership.heardOfTarget(new NodeId(target));
+            }
             moves.fromPrimary(request);
         }
-        return OK;
+        return state.out.failure() == null ? OK : new Outcome(null, state.out.saveError());
     }
 }

@@ -341,7 +341,8 @@ final class Reception {
             failures.reported(node, sender, entry);
             failures.heardOf(node, entry);
             // If the node is connected to this one, its own address counts. Others may have heard of it before it moved.
-            if (node.isFailing() && node.inbound == null && !entry.is(NodeFlag.FAIL) && !entry.is(NodeFlag.PFAIL)) {
+            boolean sought = node.isFailing() || node.is(NodeFlag.NOADDR) && state.open.migrating.containsValue(node);
+            if (sought && node.inbound == null && !entry.is(NodeFlag.FAIL) && !entry.is(NodeFlag.PFAIL)) {
                 membership.heardOfMove(node, entry);
             }
         }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The members of the cluster and their addresses. This class adds, moves and removes nodes.
  *
  * <p>A node joins in one of two ways only. An operator adds it with CLUSTER MEET: the node is then in the handshake state under
- * a random ID, until its first answer contains its own ID. Or a node that is already a member gossips about it. Other nodes get
+ * a random ID, until its first answer contains its own ID. Or a node that is already a member tells of it. Other nodes get
  * an answer and are otherwise ignored, since addresses are reused and a stranger may belong to another cluster.
  *
  * <p>The two nodes of a CLUSTER MEET complete their handshakes one after the other. If the second one fails because a machine stalls,
@@ -271,6 +271,17 @@ public final class Membership {
         state.learned(false);
         pinging.grown();
         links.connect(node);
+    }
+
+    /** The primary of this replica migrates a slot to a node. The open slot needs an entry at once, and gossip brings the address. */
+    public void heardOfTarget(NodeId id) {
+        if (state.node(id) == null && !blacklist.contains(id) && state.nodes().size() < NODES_LIMIT) {
+            Node node = new Node(id, NodeId.randomHex(state.random), state.nowMs);
+            node.flags.addAll(Set.of(NodeFlag.PRIMARY, NodeFlag.NOADDR));
+            node.storedFrom = state.out.nextGeneration();
+            state.add(node);
+            state.learned(false);
+        }
     }
 
     /** A member can reach a node that this node cannot reach, and gossips about another address of it. */

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>WHEN A SLOT IS LOST, its keys are deleted here: the new owner has its own copy, or an operator has forced the change.
  * If the keys were kept, deleted data would reappear when the slot returns. Only the keys of a slot that is MIGRATING stay, because
- * they have not moved yet.
+ * they have not moved yet (but see {@link AbsentSource}).
  */
 public final class SlotClaims {
 
@@ -54,16 +54,18 @@ public final class SlotClaims {
     private final IgnoredClaims ignoredClaims;
     private final UnconfirmedClaims unconfirmed;
     private final RemoteGrants grants;
+    private final AbsentSource absence;
 
     public SlotClaims(
             ClusterState state, Messages messages, OwnRole role, IgnoredClaims ignoredClaims, UnconfirmedClaims unconfirmed,
-            RemoteGrants grants) {
+            RemoteGrants grants, AbsentSource absence) {
         this.state = state;
         this.messages = messages;
         this.role = role;
         this.ignoredClaims = ignoredClaims;
         this.unconfirmed = unconfirmed;
         this.grants = grants;
+        this.absence = absence;
     }
 
     /** What a claim has changed. {@code expected} is true if all slots were being migrated to the claimer with SETSLOT. */
@@ -175,7 +177,11 @@ public final class SlotClaims {
         reopened.forEach(slot -> state.notice(
                 "Slot " + slot + " is " + claimer + "'s again, where its move here was not known: its keys stay"));
         if (owner == state.myself) {
-            state.dropKeysFor(claimer, slots.filter(slot -> !state.open.contains(slot)));
+            SlotSet closed = slots.filter(slot -> !state.open.contains(slot));
+            state.dropKeysFor(claimer, closed);
+            if (!claimer.shard().equals(state.myself.shard())) {
+                absence.lost(closed);
+            }
         }
         if (claimer == state.myself.primary && !state.open.importing.isEmpty()) {
             slots.forEach(unconfirmed::arrived);

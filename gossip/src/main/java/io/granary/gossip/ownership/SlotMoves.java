@@ -7,9 +7,7 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Messages;
 import io.granary.gossip.state.Node;
 import io.granary.slots.SlotSet;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +28,6 @@ public final class SlotMoves {
     private final Epochs epochs;
     private final HigherEpoch higher;
     private final UnconfirmedClaims unconfirmed;
-    /** The targets of slots that the primary of this replica migrates, until this node has heard of these nodes. */
-    private final Map<Integer, String> unknownTargets = new TreeMap<>();
 
     public SlotMoves(ClusterState state, Messages messages, Epochs epochs, HigherEpoch higher, UnconfirmedClaims unconfirmed) {
         this.state = state;
@@ -48,21 +44,16 @@ public final class SlotMoves {
 
     /**
      * A replica is told what its primary is about to do. It ignores a request that it would refuse: the primary may know more, and its next
-     * messages will show the result. But no message shows that keys leave the shard, so MIGRATING always counts.
+     * messages will show the result. But no message shows that keys leave the shard, so MIGRATING and its end always count.
      */
     public void fromPrimary(OperatorRequest.SetSlot request) {
-        unknownTargets.remove(request.slot());
-        if (request instanceof OperatorRequest.SetSlotMigrating(int slot, String target) && state.node(target) == null) {
-            unknownTargets.put(slot, target);
-        } else if ((request instanceof OperatorRequest.SetSlotMigrating || refusalOfPrimary(request) == null) && !isKnown(request)) {
+        boolean counts = request instanceof OperatorRequest.SetSlotMigrating(_, String target)
+                ? state.node(target) != null : refusalOfPrimary(request) == null;
+        if (counts && !isKnown(request)) {
             apply(request);
-        }
-    }
-
-    /** To be called after every input. */
-    public void step() {
-        if (!unknownTargets.isEmpty()) {
-            new TreeMap<>(unknownTargets).forEach((slot, target) -> fromPrimary(new OperatorRequest.SetSlotMigrating(slot, target)));
+        } else if (request instanceof OperatorRequest.SetSlotNode set && !set.keysLeft()
+                && state.open.migrating.remove(set.slot()) != null) {
+            state.changedForTheProcess();
         }
     }
 

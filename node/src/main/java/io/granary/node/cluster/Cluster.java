@@ -164,7 +164,7 @@ public final class Cluster implements ClusterServices, AutoCloseable {
      */
     public void onOwnersChange(Consumer<SlotSet> told) {
         if (driver != null) {
-            driver.onOwnersChange(told);
+            driver.onOwnersChange(told.andThen(_ -> setSlot.closeCompleteMoves()));
         }
     }
 

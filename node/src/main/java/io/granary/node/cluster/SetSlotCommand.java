@@ -36,6 +36,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -68,12 +69,12 @@ final class SetSlotCommand implements AutoCloseable {
     private final StraySlots strays;
     private final SlotNews news;
     private final AtomicLong holds = new AtomicLong();
+    /** Whether the worker has yet to look for complete moves. */
+    private final AtomicBoolean closing = new AtomicBoolean();
     private final NodeLog log;
     private final ThreadPoolExecutor worker;
 
     private volatile IntPredicate onItsWay = _ -> false;
-    /** The slots whose move was complete at the last tick. */
-    private SlotSet wereComplete = SlotSet.EMPTY;
 
     SetSlotCommand(ClusterServices services, Keyspace keyspace, NodeCondition condition, NodeLog log, NodeThreads threads) {
         this.services = services;
@@ -110,21 +111,24 @@ final class SetSlotCommand implements AutoCloseable {
         news.repeat();
     }
 
-    /**
-     * Called once a second. Closes the slots that have left with all their keys, if the operator has not. The second tick does so, because
-     * the other nodes have to hear of the new owner first.
-     */
+    /** Called once a second. */
     void tick() {
         strays.tick();
         news.tick();
-        SlotSet complete = migrating().filter(slot -> endOfMove(slot) != null);
-        int[] due = complete.and(wereComplete).toArray();
-        wereComplete = complete;
-        if (due.length > 0 && worker.getQueue().isEmpty()) {
+        closeCompleteMoves();
+    }
+
+    /** Closes the slots that have left with all their keys, if the operator has not. Returns at once. */
+    void closeCompleteMoves() {
+        if (!services.view().migrating().isEmpty() && closing.compareAndSet(false, true)) {
             try {
-                worker.execute(() -> Arrays.stream(due).mapToObj(this::endOfMove).filter(Objects::nonNull).forEach(this::carryOut));
+                worker.execute(() -> {
+                    closing.set(false);
+                    Arrays.stream(migrating().toArray()).mapToObj(this::endOfMove).filter(Objects::nonNull).forEach(this::carryOut);
+                });
             } catch (RejectedExecutionException _) {
-                // the node stops
+                // the node stops, or the next tick tries again
+                closing.set(false);
             }
         }
     }
@@ -187,8 +191,9 @@ final class SetSlotCommand implements AutoCloseable {
         }
         if (fromPrimary) {
             CompletableFuture<Output.Answer> stored = services.order(new OperatorRequest.FromPrimary(request(wish)));
-            if (wish.opens() && condition.writeQuorum()) {
-                stored.join();
+            String error = wish.opens() && condition.writeQuorum() ? stored.join().error() : null;
+            if (error != null) {
+                throw new CommandException(error);
             }
             call.reply().ok();
         } else if (client == null || client.inTransaction()) {

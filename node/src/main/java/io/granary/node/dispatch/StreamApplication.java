@@ -287,11 +287,16 @@ public final class StreamApplication implements AppliedStream {
 
     private void run(MemorySegment in, int start, int i, boolean asks, boolean news) throws StreamException {
         Unit unit = batch.unit(i);
+        boolean waitsForDisk = !asks && !news && storesOpenSlot(unit);
+        if (waitsForDisk) {
+            requireCurrent();
+            call(unit);
+        }
         chooseStripes(unit);
         lock(stripes);
         try {
             requireCurrent();
-            if (!asks && !news) {
+            if (!asks && !news && !waitsForDisk) {
                 call(unit);
             }
             if (!caller.transaction().open()) {
@@ -304,6 +309,15 @@ public final class StreamApplication implements AppliedStream {
             execution.reports().changed(follower.asked(unit.request()));
             execution.time().lap();
         }
+    }
+
+    /**
+     * Whether the request opens a slot, and waits for the nodes file. It changes no keys and may be repeated, so it takes no lock.
+     * The stream must wait too: after a restart, this node might otherwise lack the moved keys and not know where they are.
+     */
+    private boolean storesOpenSlot(Unit unit) {
+        return unit.has(CommandFlag.ADMIN) && unit.command().name().equals("CLUSTER SETSLOT") && keyspace.clustered()
+                && services.condition().writeQuorum() && (unit.request().is(3, "MIGRATING") || unit.request().is(3, "IMPORTING"));
     }
 
     /** Takes locks. If a busy script holds one, the stream ends before this unit, and the replica asks for the unit again later. */
@@ -345,6 +359,9 @@ public final class StreamApplication implements AppliedStream {
         String error = reply.lastError();
         if (error.equals(Errors.OUT_OF_MEMORY.text())) {
             throw StreamException.diverged("there is no memory for what '" + command.name() + "' stores");
+        }
+        if (storesOpenSlot(unit)) {
+            throw StreamException.inapplicable(error);
         }
         follower.erred(command.fullName(), error);
         if (unit.has(CommandFlag.WRITE)) {

@@ -16,6 +16,7 @@ class InterruptedKeyMoveTest {
 
     private static final String KEY = "{b}key";
     private static final int SOME = 5;
+    private static final int SHORT_MS = 200;
     private static final int LONG_MS = 12_000;
 
     private DurableCluster cluster;
@@ -133,7 +134,48 @@ class InterruptedKeyMoveTest {
     void aSourceWithoutKeysClosesTheSlotByItself() throws IOException {
         start();
         assertThat(move.opens() && move.moves(Integer.MAX_VALUE) && KeyByKeyMove.sets(p2, "NODE", p2)).isTrue();
+        cluster.await("P1 has heard the claim", () -> !p1.view().isMine(SLOT));
+        Pause.ms(SHORT_MS);
+        assertThat(p1.view().migrating()).isEmpty();
         writers.checkWholeCluster();
+    }
+
+    /** A repair would take the old keys to the target. */
+    @Simulated
+    void aReplacedSourceGivesUpItsKeysIfItsSuccessorHasLeftTheShard() throws IOException {
+        DurableNode source = interruptMoveOfLastSlot(true);
+        DurableNode successor = cluster.nodes().getLast();
+        cluster.await("RN is elected", () -> successor.view().isMine(SLOT));
+        move = new KeyByKeyMove(cluster, successor, p2);
+        cluster.await("the move ends", () -> !successor.view().myself().isPrimary() || move.ends());
+        cluster.await("RN follows P2", () -> !successor.view().myself().isPrimary());
+        source.start();
+        cluster.await("N follows P2", () -> !source.view().myself().isPrimary());
+        writers.checkWholeCluster();
+    }
+
+    @Simulated
+    void aSourceThatWasOnlyAbsentKeepsItsKeysIfTheTargetClaimsTooEarly() throws IOException {
+        DurableNode source = interruptMoveOfLastSlot(false);
+        cluster.await("P2 claims the slot", () -> KeyByKeyMove.sets(p2, "NODE", p2));
+        source.start();
+        Pause.ms(LONG_MS);
+        assertThat(source.view().myself().isPrimary()).isTrue();
+        assertThat(source.ask("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(SLOT))).isNotEqualTo("0");
+    }
+
+    /** Returns the source N, which is down. Its replica RN is the newest node. */
+    private DurableNode interruptMoveOfLastSlot(boolean failover) throws IOException {
+        start();
+        DurableNode source = cluster.newMember("N");
+        cluster.await("N has a slot", () -> cluster.movesTo(source));
+        DurableNode replica = cluster.newReplica("RN", source);
+        cluster.awaitCountedReplicas();
+        assertThat(replica.accepts("CONFIG", "SET", "cluster-replica-no-failover", failover ? "no" : "yes")).isTrue();
+        move = new KeyByKeyMove(cluster, source, p2);
+        assertThat(move.opens() && move.moves(SOME)).isTrue();
+        DurableCluster.fail(List.of(source), false);
+        return source;
     }
 
     @Simulated
