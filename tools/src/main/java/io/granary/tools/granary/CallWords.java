@@ -43,7 +43,8 @@ final class CallWords {
                     name(words.get(end)) + " may be an option or a word of the command: " + ADVICE);
         }
         List<String> options = words.subList(end, optionsEnd);
-        if (end < words.size()) {
+        // the advice of status and the calls of redis-cli end with these
+        if (end < words.size() && !words.get(end).matches("--(cluster-)?only-.*")) {
             call.commandLine().getErr().println("granary: " + name(words.get(end)) + " counts as an option. To send it, " + ADVICE);
         }
         List<String> separated = new ArrayList<>(words.subList(0, start));

@@ -110,7 +110,7 @@ class UsageTest {
     @ParameterizedTest
     @ValueSource(strings = {"check", "info", "fix --yes", "call PING", "failover 0123456789", "del-node 0123456789"})
     void withoutAnAddressAndALocalClusterTheUserIsToldWhatToDo(String arguments) {
-        Run run = Run.expecting(1, (arguments + " --data " + folder).split(" "));
+        Run run = Run.expecting(1, arguments.replaceFirst("\\S+", "$0 --data " + folder).split(" "));
 
         assertThat(run.err()).startsWith("granary: no cluster in " + folder).contains("HOST:PORT").contains("granary up");
     }
