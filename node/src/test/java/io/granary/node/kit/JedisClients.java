@@ -1,6 +1,7 @@
 package io.granary.node.kit;
 
 import io.granary.slots.kit.Connection;
+import java.time.Duration;
 import java.util.Set;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
@@ -27,7 +28,9 @@ public final class JedisClients {
         return RedisClient.builder().hostAndPort(new HostAndPort("127.0.0.1", port)).clientConfig(config().build()).build();
     }
 
+    /** Before its last attempt, Jedis sleeps for a random part of the time for all attempts. By default, that is five timeouts. */
     public static RedisClusterClient ofCluster(int port) {
-        return RedisClusterClient.builder().nodes(Set.of(new HostAndPort("127.0.0.1", port))).clientConfig(config().build()).build();
+        return RedisClusterClient.builder().nodes(Set.of(new HostAndPort("127.0.0.1", port)))
+                .maxTotalRetriesDuration(Duration.ofMillis(TIMEOUT_MS)).clientConfig(config().build()).build();
     }
 }
