@@ -1,5 +1,6 @@
 package io.granary.node.embedded;
 
+import io.granary.gossip.ClusterView;
 import io.granary.node.process.StartFailure;
 import io.granary.slots.Slot;
 import java.io.IOException;
@@ -33,6 +34,7 @@ public final class EmbeddedCluster implements AutoCloseable {
     private static final int PORT_TRIES = 20;
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final String NOT_OK = "not all nodes of the cluster serve";
     private static final long POLL_NANOS = 5_000_000;
 
     private final Path directory;
@@ -148,20 +150,33 @@ public final class EmbeddedCluster implements AutoCloseable {
             int end = Slot.COUNT * (i + 1) / primaries;
             nodes.get(i).takeSlots(IntStream.range(first, end).toArray(), i + 1L);
         }
-        for (EmbeddedNode other : nodes.subList(1, nodes.size())) {
-            nodes.getFirst().meet(other);
-        }
-        awaitOk();
+        meetStrangers();
+        await(() -> {
+            // on a busy machine, a handshake may expire
+            meetStrangers();
+            return isOk();
+        }, NOT_OK);
         for (int i = primaries; i < nodes.size(); i++) {
             nodes.get(i).replicate(nodes.get(i % primaries));
         }
         awaitOk();
     }
 
+    /** Lets the first node meet the nodes that it does not know, unless it is doing so. */
+    private void meetStrangers() {
+        ClusterView view = nodes.getFirst().view();
+        if (view.nodes().size() < nodes.size()) {
+            nodes.stream().filter(other -> view.node(other.id()) == null).forEach(nodes.getFirst()::meet);
+        }
+    }
+
     /** Waits until every node runs, knows all others and serves clients, and all replicas are in sync with their primaries. */
     public void awaitOk() {
-        await(() -> nodes.stream().allMatch(node -> node.isRunning() && node.isContentWith(nodes.size())),
-                "not all nodes of the cluster serve");
+        await(this::isOk, NOT_OK);
+    }
+
+    private boolean isOk() {
+        return nodes.stream().allMatch(node -> node.isRunning() && node.isContentWith(nodes.size()));
     }
 
     private static void await(BooleanSupplier condition, String otherwise) {

@@ -6,10 +6,15 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
+import io.granary.node.Surroundings;
+import io.granary.node.endurance.feature.Pause;
 import io.granary.node.kit.JedisClients;
+import io.granary.node.network.PeerProtection;
 import io.granary.node.simulation.Simulated;
+import io.granary.node.system.Clock;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.RedisClusterClient;
@@ -42,6 +47,24 @@ final class EmbeddedClusterTest {
             assertThat(all).isEqualTo(1000);
         }
         assertThat(directory).doesNotExist();
+    }
+
+    /** A new JVM on a busy machine may need longer than the node timeout for its first connections. */
+    @Simulated
+    void aClusterFormsAlthoughItsFirstHandshakeExpires() {
+        int port = NodePorts.next(2);
+        EmbeddedNetwork network = new EmbeddedNetwork(Set.of(port, port + 1));
+        network.cut(port, port + 1);
+        Thread.startVirtualThread(() -> {
+            Pause.ms(3000);
+            network.heal();
+        });
+        ClusterPlan plan = ClusterPlan.of(2, 0, "--cluster-node-timeout", "1000").atPort(port)
+                .in(each -> new Surroundings(Clock.SYSTEM, Surroundings.MACHINE.disk(), network.of(each), PeerProtection::isPublic, null));
+
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(plan)) {
+            assertThat(cluster.node(1).view().size()).isEqualTo(2);
+        }
     }
 
     @Simulated
