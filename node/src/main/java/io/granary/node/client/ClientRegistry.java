@@ -28,6 +28,7 @@ public final class ClientRegistry {
     private static final long FOREIGN_WARNING_MS = 60_000;
 
     private final ConcurrentHashMap<Long, ClientSession> sessions = new ConcurrentHashMap<>();
+    private final ClientSums sums = new ClientSums();
     private final AtomicLong ids = new AtomicLong();
     private final AtomicInteger open = new AtomicInteger();
     private final AtomicLong foreignWarnedMs = new AtomicLong();
@@ -91,15 +92,18 @@ public final class ClientRegistry {
 
     void add(ClientSession session) {
         accepted.increment();
+        session.summand().begin();
         sessions.put(session.id(), session);
     }
 
     /** Adds the session of this node's primary, which was not accepted from a listener. */
     public void addPrimary(ClientSession session) {
+        session.summand().begin();
         sessions.put(session.id(), session);
     }
 
     void remove(ClientSession session) {
+        session.summand().end();
         sessions.remove(session.id());
     }
 
@@ -185,7 +189,7 @@ public final class ClientRegistry {
 
     /** How many are connected, replicas not counted. */
     public int clientCount() {
-        return (int) sessions.values().stream().filter(session -> session.follower() == null).count();
+        return Math.max(0, sessions.size() - sums.replicas());
     }
 
     /** All sessions by ascending id. */
@@ -211,62 +215,22 @@ public final class ClientRegistry {
         return all().stream().filter(session -> session.standaloneServer() == client.standaloneServer()).toList();
     }
 
-    /** The longest input that waits at a client, in bytes. */
-    public long largestInputBytes() {
-        return sessions.values().stream().mapToLong(ClientSession::inputBytes).max().orElse(0);
-    }
-
-    /** The longest output that waits at a client, in bytes. */
-    public long largestOutputBytes() {
-        return sessions.values().stream().mapToLong(ClientSession::outputBytes).max().orElse(0);
-    }
-
-    /** Memory that the requests and replies of all clients but replicas hold, in bytes. */
-    public long bufferBytes() {
-        return bufferBytes(false);
-    }
-
-    /**
-     * Memory that the requests of replicas and the data on its way to them hold, in bytes. The blocks of the replication log
-     * are not included.
-     */
-    public long replicaBufferBytes() {
-        return bufferBytes(true);
-    }
-
-    private long bufferBytes(boolean replicas) {
-        long sum = 0;
-        for (ClientSession session : sessions.values()) {
-            if (session.follower() != null == replicas) {
-                sum += session.bufferBytes();
-            }
+    /** The figures of all clients together. They include what the client that asks has done earlier in its pipeline. */
+    public ClientSums sums() {
+        ClientSession asking = running();
+        if (asking != null && asking.channel().eventLoop().inEventLoop()) {
+            asking.summand().countState();
         }
-        return sum;
+        return sums;
     }
 
-    public int blockedCount() {
-        return (int) sessions.values().stream().filter(session -> session.suspension().blocked() != null).count();
+    ClientSums.Summand newSummand(ClientSession session) {
+        return sums.new Summand(session);
     }
 
-    /** The number of blocked clients with a timeout. */
-    public int timedCount() {
-        return (int) sessions.values().stream().map(session -> session.suspension().blocked())
-                .filter(blocked -> blocked != null && blocked.isTimed()).count();
-    }
-
-    /** Clients that are subscribed to something. */
-    public long subscriberCount() {
-        return sessions.values().stream().filter(ClientSession::subscribed).count();
-    }
-
-    /** Clients that watch a key. */
-    public long watchingCount() {
-        return sessions.values().stream().filter(session -> session.profile().watched() > 0).count();
-    }
-
-    /** The number of watched keys. A key that several clients watch counts once for each of them. */
-    public long watchedKeys() {
-        return sessions.values().stream().mapToLong(session -> session.profile().watched()).sum();
+    /** See {@link ClientSums#bufferBytes}. */
+    public long bufferBytes() {
+        return sums.bufferBytes();
     }
 
     public long acceptedCount() {
@@ -336,8 +300,9 @@ public final class ClientRegistry {
         return limits.eviction().evictsInBurst(session, log);
     }
 
-    /** Closes clients that have exceeded their soft output buffer limit for too long. */
+    /** Closes clients that have exceeded their soft output buffer limit for too long. Called once a second. */
     public void closeSlow() {
+        sums.review(sessions.values());
         for (ClientSession session : sessions.values()) {
             long soft = limits.output(session).soft();
             if (session.follower() == null && soft != 0 && session.outputBytes() > soft) {

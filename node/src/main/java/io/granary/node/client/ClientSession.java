@@ -32,12 +32,13 @@ public final class ClientSession extends ClientState {
      * A batch with fewer bytes of replies does not count towards the output buffer limit: in Redis each client has a buffer of
      * this size.
      */
-    private static final int FREE_REPLY_BYTES = 16 * 1024;
+    static final int FREE_REPLY_BYTES = 16 * 1024;
 
     private final RequestRunner runner;
     private final ReplyBatch answers;
     private final LoopBuffers buffers;
     private final Suspension suspension;
+    private final ClientSums.Summand summand;
     private final UnfinishedRequest unfinished = new UnfinishedRequest();
     private final Pushes pushes = new Pushes(this);
     private final LastRequests lastRequests = new LastRequests(this);
@@ -59,6 +60,7 @@ public final class ClientSession extends ClientState {
         this.answers = runner.answers();
         this.buffers = buffers;
         suspension = new Suspension(this, answers, buffers.writer());
+        summand = registry.newSummand(this);
     }
 
     // ---- the connection's life ----
@@ -228,6 +230,7 @@ public final class ClientSession extends ClientState {
 
     /** Sends the content of the event loop's reply buffer, which belongs to this session alone. */
     public void flush() {
+        summand.countState();
         ReplyBuffer replies = buffers.replies();
         if (lastRequests.alone()) {
             replies.rewind(0);
@@ -250,6 +253,7 @@ public final class ClientSession extends ClientState {
             } else {
                 runner.statistics().outputBytes(size);
                 output().send(replies);
+                summand.countOutput();
             }
             replies.reuse();
         }
@@ -296,6 +300,7 @@ public final class ClientSession extends ClientState {
         active();
         runner.statistics().outputBytes(replies.bytes());
         output().send(replies);
+        summand.countOutput();
     }
 
     /** Drops the replies and disconnects the replica: it would read them as a part of the replication log. */
@@ -467,6 +472,10 @@ public final class ClientSession extends ClientState {
     /** Sends the client messages that are not replies. */
     public Pushes pushes() {
         return pushes;
+    }
+
+    ClientSums.Summand summand() {
+        return summand;
     }
 
     LoopStatistics statistics() {

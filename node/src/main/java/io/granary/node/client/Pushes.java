@@ -63,6 +63,7 @@ public final class Pushes {
         session.active();
         ByteBuf copy = context.alloc().directBuffer(bytes.length).writeBytes(bytes);
         context.writeAndFlush(copy, context.voidPromise());
+        session.summand().countOutput();
     }
 
     /**
@@ -104,7 +105,9 @@ public final class Pushes {
         unflushed = false;
         if (!session.closing()) {
             session.active();
+            session.summand().countState();
             session.context().flush();
+            session.summand().countOutput();
             session.closeIfSlow(0);
         }
     }

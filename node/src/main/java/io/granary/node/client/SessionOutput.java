@@ -3,6 +3,7 @@ package io.granary.node.client;
 import io.granary.node.config.OutputBufferLimits;
 import io.granary.resp.ReplyBuffer;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +47,15 @@ final class SessionOutput {
     void send(WithheldReplies replies) {
         replies.send(toChannel);
         context.flush();
+    }
+
+    /** Runs a task when the socket has taken all that was sent so far. The task does not run if the connection fails. */
+    void whenSent(Runnable task) {
+        context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(written -> {
+            if (written.isSuccess()) {
+                task.run();
+            }
+        });
     }
 
     /** Bytes that the socket has not taken. From any thread. */

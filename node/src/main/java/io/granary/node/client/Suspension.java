@@ -35,10 +35,12 @@ public final class Suspension {
     private byte[] withdrawn = {};
 
     private enum Reason {
-        /** The next request could not run yet: clients are paused, its lock is taken, or its key is loaded. {@link #wake} tries it again. */
+        /** The next request could not run yet: clients are paused, or its key is loaded. {@link #wake} tries it again. */
         PAUSE,
         /** The event loop serves its other clients first. */
         TURN,
+        /** The release of a lock wakes the client. */
+        LOCK,
         /** A command is answered later. */
         BLOCKED,
         /** Replies are withheld, and the later ones have to wait behind them. */
@@ -91,6 +93,7 @@ public final class Suspension {
     public void wake() {
         session.onLoop(() -> {
             reasons.remove(Reason.TURN);
+            reasons.remove(Reason.LOCK);
             reasons.remove(Reason.PAUSE);
             if (blocked == null && withheld == null) {
                 session.goOn();
@@ -110,7 +113,7 @@ public final class Suspension {
 
     /** Lets the client's further requests wait until a long command that holds a lock has ended. */
     public void await(StripeLock lock) {
-        suspend();
+        reasons.add(Reason.LOCK);
         lock.whenFree(this::wake);
         session.channel().eventLoop().schedule(lock::runTasks, SECOND_LOOK_MS, TimeUnit.MILLISECONDS);
     }
@@ -138,8 +141,10 @@ public final class Suspension {
     /** Lets the other clients of the event loop run before the client's next request. */
     public void letOthersRun() {
         reasons.add(Reason.TURN);
-        // a task that is due at once runs before the event loop reads from other clients again
-        session.channel().eventLoop().schedule(this::wake, 1, TimeUnit.NANOSECONDS);
+        if (!reasons.contains(Reason.LOCK)) {
+            // a task that is due at once runs before the event loop reads from other clients again
+            session.channel().eventLoop().schedule(this::wake, 1, TimeUnit.NANOSECONDS);
+        }
     }
 
     // ---- commands that are answered later ----

@@ -1,6 +1,7 @@
 package io.granary.node.info;
 
 import io.granary.node.client.ClientRegistry;
+import io.granary.node.client.ClientSums;
 import io.granary.node.condition.NodeCondition;
 import io.granary.node.config.LongSetting;
 import io.granary.node.tracking.Tracking;
@@ -35,17 +36,18 @@ public final class ClientsSection implements InfoSection {
 
     @Override
     public void write(InfoWriter out) {
+        ClientSums sums = registry.sums();
         out.field("connected_clients", registry.clientCount())
                 .field("cluster_connections", clusterLinks.getAsInt())
                 .field("maxclients", clientsMax.value())
-                .field("client_recent_max_input_buffer", registry.largestInputBytes())
-                .field("client_recent_max_output_buffer", registry.largestOutputBytes())
-                .field("blocked_clients", condition.delays().waitingCount() + registry.blockedCount())
+                .field("client_recent_max_input_buffer", sums.largestInputBytes())
+                .field("client_recent_max_output_buffer", sums.largestOutputBytes())
+                .field("blocked_clients", condition.delays().waitingCount() + sums.blocked())
                 .field("tracking_clients", tracking.clients())
-                .field("pubsub_clients", registry.subscriberCount())
-                .field("watching_clients", registry.watchingCount())
-                .field("clients_in_timeout_table", registry.timedCount())
-                .field("total_watched_keys", registry.watchedKeys())
+                .field("pubsub_clients", sums.subscribers())
+                .field("watching_clients", sums.watching())
+                .field("clients_in_timeout_table", sums.timed())
+                .field("total_watched_keys", sums.watchedKeys())
                 .field("total_blocking_keys", keyspace.awaited())
                 .field("total_blocking_keys_on_nokey", keyspace.awaitedWithoutValue());
         registry.userShares().all().forEach(share -> out.parts("user_limit_" + share.limit().user(),

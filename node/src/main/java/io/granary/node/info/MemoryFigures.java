@@ -103,7 +103,7 @@ public final class MemoryFigures {
         long clients = registry.bufferBytes();
         long log = history.memoryBytes();
         long backlog = Math.min(log, backlogBytes.value());
-        long replicas = log - backlog + registry.replicaBufferBytes();
+        long replicas = log - backlog + registry.sums().replicaBufferBytes();
         long used = data + clients + backlog + replicas;
         long heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
         return new Snapshot(

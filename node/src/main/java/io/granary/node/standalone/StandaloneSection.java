@@ -61,7 +61,7 @@ public final class StandaloneSection implements InfoSection {
     }
 
     private long clients(int server) {
-        return registry.all().stream().filter(session -> session.standaloneServer() == server).count();
+        return registry.sums().ofServer(server);
     }
 
     @Override

@@ -142,7 +142,7 @@ class ClientSessionTest {
             loop.condition.delays().resume(PausePurpose.OPERATOR);
             loop.connect().send("SET k v\r\n");
             assertThat(loop.allocator.metric().usedDirectMemory()).isEqualTo(before);
-            assertThat(loop.registry.watchedKeys()).isZero();
+            assertThat(loop.registry.sums().watchedKeys()).isZero();
             assertThat(loop.registry.monitors().any()).isFalse();
         }
     }
