@@ -29,6 +29,7 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
 
     /** The user whose rights the client has: the default user until it logs in. */
     private volatile User user;
+    private boolean unrestricted;
     private boolean plain;
     private boolean ofPrimary;
     private boolean authenticated;
@@ -86,7 +87,12 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
         return decoder;
     }
 
-    /** Whether commands can take the short way: the client is authenticated, has no open transaction and wants every reply. */
+    /** Whether the state of this client is no reason to refuse or delay a request. Its user may still lack rights. */
+    public final boolean unrestricted() {
+        return unrestricted;
+    }
+
+    /** Whether the client is {@link #unrestricted}, and each of its requests just runs and gets its reply. */
     public final boolean plain() {
         return plain;
     }
@@ -94,8 +100,9 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
     /** Recomputes {@link #plain}. Call this after each change to a field on which it depends. */
     @Override
     public final void refresh() {
-        plain = authenticated && !transaction.open() && replyMode == ReplyMode.ON && !asking && !readOnly && !redirects && !monitor && waitedMs == 0
-                && follower == null && subscriptions == null && tracking == null && (share == null || !share.hasTurns());
+        unrestricted = authenticated && !asking && !redirects && follower == null && subscriptions == null
+                && (share == null || !share.hasTurns());
+        plain = unrestricted && !transaction.open() && replyMode == ReplyMode.ON && !monitor && waitedMs == 0 && tracking == null;
     }
 
     public final boolean authenticated() {
@@ -261,7 +268,6 @@ public abstract sealed class ClientState extends ChannelInboundHandlerAdapter im
     public final void readOnly(boolean on) {
         readOnly = on;
         profile.readOnly(on);
-        refresh();
     }
 
     /** Whether a replica may answer the client with the address of its primary: CLIENT CAPA. From any thread. */

@@ -269,6 +269,16 @@ public final class GroupGuard {
                 && !(toleratesBlessed.getAsBoolean() && leftOnlyBlessed());
     }
 
+    /** Whether {@link #refusal} would allow a write without an eviction. The caller may hold locks. */
+    public boolean hasRoom(long written) {
+        for (long left = written; left != 0; left &= left - 1) {
+            if (isOverLimit(Long.numberOfTrailingZeros(left))) {
+                return false;
+            }
+        }
+        return !isNodeFull();
+    }
+
     // ---- evictions ----
 
     /**

@@ -164,6 +164,11 @@ public final class MemoryGuard {
         return room;
     }
 
+    /** Whether a node without memory groups is below its limit. This method neither evicts nor waits, so the caller may hold locks. */
+    public boolean hasRoom() {
+        return !exceeded();
+    }
+
     /** Whether so many further bytes fit without an eviction, and leave some room for the writes of clients. */
     public boolean hasRoomFor(long bytes) {
         long most = effectiveLimit();

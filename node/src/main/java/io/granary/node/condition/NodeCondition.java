@@ -23,8 +23,7 @@ public final class NodeCondition {
     private volatile boolean quiet = true;
     private volatile boolean expiresActively = true;
     private volatile boolean halted;
-    @GuardedBy("this")
-    private boolean memoryLimited;
+    private volatile boolean memoryLimited;
     private volatile boolean loading;
     private volatile boolean loadingBeside;
     private volatile boolean arriving;
@@ -73,7 +72,7 @@ public final class NodeCondition {
         listener.run();
     }
 
-    /** Whether there is no node-wide reason to delay or refuse a command. */
+    /** Whether there is no node-wide reason to delay or refuse a command, apart from the memory limit. */
     public boolean quiet() {
         return quiet;
     }
@@ -92,10 +91,13 @@ public final class NodeCondition {
         return halted;
     }
 
-    /** Sets whether there is a memory limit, which every command then has to check. */
-    public synchronized void memoryLimited(boolean on) {
+    /** Whether there is a memory limit, which commands that may add data have to check. */
+    public boolean memoryLimited() {
+        return memoryLimited;
+    }
+
+    public void memoryLimited(boolean on) {
         memoryLimited = on;
-        refresh();
     }
 
     /** Whether the node is loading its data from a file or a snapshot, and has no other data to serve. */
@@ -211,7 +213,7 @@ public final class NodeCondition {
     private void refresh() {
         bars = readOnly || paused() || delays.holdsAny() || followed != null;
         // Each reason to refuse or delay a command must be here: on a quiet node, Admission does not ask for them.
-        quiet = rules == null && !halted && !scriptsBusy && !memoryLimited && !paused() && !stale && !lacksReplicas && !delays.promoting()
+        quiet = rules == null && !halted && !scriptsBusy && !paused() && !stale && !lacksReplicas && !delays.promoting()
                 && followed == null && !unsaved && unwritten == null && !awaitsData() && !arriving && !emptied;
         if (halted) {
             // Another thread may have called {@code halt()} meanwhile.

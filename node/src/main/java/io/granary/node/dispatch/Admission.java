@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The checks between a request and its command, one method for each. They run in the order of Redis's processCommand, because a
- * client sees the first reason for which its request is refused. Requests of plain clients on a quiet node skip this class.
+ * client sees the first reason for which its request is refused. Nearly all requests need only {@link #isClear}.
  */
 final class Admission {
 
@@ -61,12 +61,14 @@ final class Admission {
     private static final CommandException REPLICA = Errors.err("Replica can't interact with the keyspace");
 
     private final DispatchServices services;
+    private final NodeCondition condition;
     private final Permissions permissions;
     private final WrittenGroups writtenGroups;
     private @Nullable CommandException outOfMemory;
 
     Admission(DispatchServices services) {
         this.services = services;
+        this.condition = services.condition();
         this.writtenGroups = new WrittenGroups(services.keyspace(), services.table());
         this.permissions = services.newPermissions();
     }
@@ -103,7 +105,7 @@ final class Admission {
      * uses this answer until it ends.
      */
     @Nullable CommandException outOfMemory() {
-        return services.condition().quiet() ? null : outOfMemory;
+        return outOfMemory;
     }
 
     /** The number of the server whose keys a command changes, as {@link NodeCondition#refusalOfWrites} gets it. Functions are no keys. */
@@ -113,15 +115,65 @@ final class Admission {
 
     /** Whether the command runs at once, even inside a transaction. */
     static boolean runsInsideMulti(Command<?> command) {
-        return RUN_INSIDE_MULTI.contains(command.name());
+        return (command.flagBits() & FOR_DATA) == 0 && RUN_INSIDE_MULTI.contains(command.name());
     }
 
     static boolean isExec(@Nullable Command<?> command) {
-        return command != null && command.name().equals("EXEC");
+        return command != null && command.group() == Group.TRANSACTIONS && command.name().equals("EXEC");
     }
 
+    /**
+     * Whether nothing is in the way of a unit of an unrestricted client. {@link Execution} still checks the slot and the role. This method
+     * takes no lock, so the event loop may keep the locks of earlier commands.
+     *
+     * @param leased whether the lease held when the requests arrived
+     */
+    boolean isClear(ClientSession session, Unit unit, boolean leased) {
+        if (!condition.quiet() || unit.isUnknown()) {
+            return false;
+        }
+        Command<NodeCall> command = unit.command();
+        long flags = unit.flags();
+        return command.accepts(unit.request().count()) && command.hasBody() && (flags & session.guarded()) == 0
+                && (leased || !awaitsLease(flags)) && !permissions.deny(session, command, unit.request())
+                && ((flags & WrittenGroups.MAY_ADD) == 0 || hasRoom(session, unit));
+    }
+
+    /** The first test is the only one for a read that is not linearizable. */
+    private boolean awaitsLease(long flags) {
+        return (flags & condition.barredFlags()) != 0 && (needsLease(flags, condition.replica()) || readsWithLease(flags));
+    }
+
+    private boolean hasRoom(ClientSession session, Unit unit) {
+        outOfMemory = null;
+        if (!condition.memoryLimited()) {
+            return true;
+        }
+        GroupGuard groups = services.memory().groups();
+        return groups.active() ? groups.hasRoom(writtenGroups.of(session, unit)) : services.memory().hasRoom();
+    }
+
+    /** As {@link #isClear}, for any client. It also checks the slot and the role, because a transaction is refused before it runs. */
+    boolean isClearForAny(ClientSession session, Unit unit, boolean leased) {
+        return session.unrestricted() && isClear(session, unit, leased) && !unit.has(CommandFlag.NO_MULTI)
+                && !(condition.bars() && unit.has(CommandFlag.WRITE))
+                && (!services.keyspace().clustered() || isClearlyHere(session, unit, services.view()));
+    }
+
+    /** Whether this node serves the slot of a unit without further checks, as its owner or as a replica that is read. */
+    static boolean isClearlyHere(ClientSession session, Unit unit, ClusterView view) {
+        return Router.runsHere(view, unit.slot())
+                || session.readOnly() && !session.standalone() && !unit.has(CommandFlag.WRITE) && Router.readsHere(view, unit.slot());
+    }
+
+    /** The decision on a request that nothing restricts. */
+    static Verdict accept(ClientSession session, Command<?> command) {
+        return session.transaction().open() && !runsInsideMulti(command) ? Verdict.Queue.FOR_EXEC : Verdict.Run.NOW;
+    }
+
+    /** Makes all checks. No lock is held. */
     Verdict decide(ClientSession session, Unit unit, long nowMs) {
-        if (services.condition().halted()) {
+        if (condition.halted()) {
             session.suspension().suspend();
             return Verdict.Wait.FOR_RESUME;
         }
@@ -177,10 +229,10 @@ final class Admission {
             return new Verdict.Refuse(REPLICA, false);
         }
         // an operator has to log in before PROBLEMS can tell of the pause
-        if (!command.name().equals("AUTH") && services.condition().delays().suspends(session, (flags & WRITES) != 0)) {
+        if (!command.name().equals("AUTH") && condition.delays().suspends(session, (flags & WRITES) != 0)) {
             return Verdict.Wait.FOR_RESUME;
         }
-        boolean writes = needsLease(flags, services.condition().replica());
+        boolean writes = needsLease(flags, condition.replica());
         if ((writes || readsWithLease(flags)) && !services.lease().holds(services.clock().nanos())) {
             if (services.lease().abandoned()) {
                 if (!needsNoLease(command.flagBits())) {
@@ -190,21 +242,16 @@ final class Admission {
                 return Verdict.Wait.FOR_RESUME;
             }
         }
-        ClientRules rules = services.condition().rules();
+        ClientRules rules = condition.rules();
         Verdict ofTest = rules == null ? null : follow(rules.decide(command.fullName(), session), session);
         if (ofTest != null) {
             return ofTest;
         }
-        if (awaitsTurn(session)) {
-            return Verdict.Wait.FOR_RESUME;
-        }
-        return session.transaction().open() && !runsInsideMulti(command)
-                ? Verdict.Queue.FOR_EXEC : Verdict.Run.NOW;
+        return awaitsTurn(session) ? Verdict.Wait.FOR_RESUME : accept(session, command);
     }
 
     /** Whether the memory is checked after a wait. Nothing may be evicted during a pause, and no key of a slot that is arriving. */
     private boolean waitsForMemory(Unit unit) {
-        NodeCondition condition = services.condition();
         return condition.bars() && (condition.paused() || unit.slot() >= 0 && condition.holds(unit.slot()));
     }
 
@@ -261,8 +308,8 @@ final class Admission {
      * Whether a command with these flags is a linearizable read at a primary. It waits for the lease before it runs, as a write does. So it
      * can still be redirected if this node hands over meanwhile.
      */
-    boolean readsWithLease(long flags) {
-        return (flags & CommandFlag.READONLY.bit()) != 0 && services.condition().linearizable() && services.lease().leads();
+    private boolean readsWithLease(long flags) {
+        return (flags & CommandFlag.READONLY.bit()) != 0 && condition.linearizable() && services.lease().leads();
     }
 
     /** Refuses unknown commands and wrong numbers of arguments. */
@@ -317,7 +364,7 @@ final class Admission {
     /** Names the primary if this replica should not run a request on data. Only for clients that follow the redirect. */
     private @Nullable CommandException atPrimary(ClientSession session, Unit unit) {
         boolean reads = unit.has(CommandFlag.READONLY) && !session.readOnly();
-        return services.condition().replica() && (reads || unit.has(CommandFlag.WRITE))
+        return condition.replica() && (reads || unit.has(CommandFlag.WRITE))
                 ? new CommandException("REDIRECT " + services.primary()) : null;
     }
 
@@ -326,7 +373,6 @@ final class Admission {
      * to each other.
      */
     private boolean awaitsPrimary(ClientSession session) {
-        NodeCondition condition = services.condition();
         return !services.keyspace().clustered() && condition.delays().paused(PausePurpose.FAILOVER) && condition.delays().suspends(session, true);
     }
 
@@ -335,7 +381,6 @@ final class Admission {
      * would redirect the client to each other, and some clients give up after five redirects.
      */
     private boolean awaitsPromotion(ClientSession session, Unit unit) {
-        NodeCondition condition = services.condition();
         if (!condition.delays().promoting() || unit.slot() < 0 || session.standalone()) {
             return false;
         }
@@ -374,7 +419,7 @@ final class Admission {
         });
         // Keys of this write have just moved to another node. The write waits until the hold on the slot ends.
         boolean held = write && (route instanceof Route.Ask || route instanceof Route.TryAgain)
-                && services.condition().holds(unit.slot());
+                && condition.holds(unit.slot());
         if (route instanceof Route.Ask && !held) {
             // the redirect says that the keys are missing here
             services.reads().shows(session, write, session.answers().term(), services.reads().endOf(unit.slot()));
@@ -397,7 +442,7 @@ final class Admission {
     private Route route(ClusterView view, int slot, Router.Terms terms, Consumer<KeyCensus> keys) {
         Route route = Router.route(view, slot, terms, keys);
         boolean changesLeftKeys = route instanceof Route.Here && terms.write() && !terms.local() && view.migratingTo(slot) != null;
-        return changesLeftKeys && services.condition().freezesKeys(slot) ? new Route.Interrupted() : route;
+        return changesLeftKeys && condition.freezesKeys(slot) ? new Route.Interrupted() : route;
     }
 
     /**
@@ -405,7 +450,7 @@ final class Admission {
      * data do so, because a full cache must not delay the users of other groups. Returns an error if there is no room.
      */
     private @Nullable CommandException lackOfMemory(ClientSession session, Unit unit, long nowMs) {
-        if (services.condition().loading()) {
+        if (condition.loading()) {
             // neither the files nor the replicas would hear of an eviction
             return null;
         }
@@ -424,7 +469,6 @@ final class Admission {
         Command<NodeCall> command = unit.command();
         boolean write = unit.has(CommandFlag.WRITE);
         boolean forData = (unit.flags() & FOR_DATA) != 0;
-        NodeCondition condition = services.condition();
         // PING gets this error, too, so that monitoring programs notice it.
         CommandException closed = write ? condition.refusalOfWrites(serverOf(session, command))
                 : command.name().equals("PING") ? condition.refusalByDisk() : null;

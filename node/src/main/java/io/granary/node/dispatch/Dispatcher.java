@@ -8,16 +8,13 @@ import io.granary.node.client.ReplyBatch;
 import io.granary.node.client.RequestRunner;
 import io.granary.node.client.UnfinishedRequest;
 import io.granary.node.client.WriteLease;
-import io.granary.node.condition.NodeCondition;
 import io.granary.node.metrics.LoopStatistics;
 import io.granary.node.metrics.SlotCounts;
 import io.granary.node.routing.Router;
 import io.granary.node.transaction.CommandQueue;
 import io.granary.resp.ReplyBuffer;
 import io.granary.resp.ReplyWriter;
-import io.granary.resp.Request;
 import io.granary.resp.RequestDecoder;
-import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import java.lang.foreign.MemorySegment;
@@ -53,7 +50,6 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
 
     private final BlockedOnKeys.Factory blockedOnKeys;
     private final DispatchServices services;
-    private final NodeCondition condition;
     private final WriteLease lease;
     private final ReplyBatch answers;
     private final ConfirmedReads reads;
@@ -64,7 +60,6 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
     /** The statistics of each slot; null without a cluster. */
     private final @Nullable SlotCounts slotCounts;
     private final Admission admission;
-    private final Permissions permissions;
     private final Refusals refusals;
     private final LoopBuffers buffers;
     private final Router router;
@@ -103,7 +98,6 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
             RandomGenerator random, LoopStatistics statistics, Admission admission) {
         this.services = services;
         this.blockedOnKeys = blockedOnKeys;
-        this.condition = services.condition();
         this.log = services.log();
         this.lease = services.lease();
         this.answers = new ReplyBatch(services.gate(), services.clock());
@@ -114,16 +108,15 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         this.statistics = statistics;
         this.slotCounts = services.keyspace().clustered() ? new SlotCounts() : null;
         this.admission = admission;
-        this.permissions = admission.permissions();
         this.refusals = new Refusals(services, reply, statistics);
         this.buffers = buffers;
         this.router = new Router();
-        this.batch = new RequestBatch(services.keyspace(), services.table(), condition, router);
+        this.batch = new RequestBatch(services.keyspace(), services.table(), services.condition(), router);
         BlockedOnKeys waits = blockedOnKeys.create(services, statistics, buffers.allocator(), random);
-        this.call = new NodeCall(this, services, permissions, answers, waits, reply, random);
+        this.call = new NodeCall(this, services, admission.permissions(), answers, waits, reply, random);
         this.execution = new Execution(services, buffers, answers, call, router, admission, refusals, statistics, waits);
         this.time = execution.time();
-        this.guarded = new GuardedRequests(this, admission, refusals, time, reply, replies);
+        this.guarded = new GuardedRequests(this, admission, refusals, time, execution.kept(), reply, replies);
         this.repeated = new RepeatedRequests(batch, admission, execution, reply);
         this.scripts = scripts == null ? null : scripts.create(this, buffers);
     }
@@ -177,7 +170,9 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
 
     @Override
     public void serveWaiting(BitSet stripes) {
-        stripes.stream().forEach(i -> execution.waits().serve(services.keyspace().stripe(i)));
+        for (int i = stripes.nextSetBit(0); i >= 0; i = stripes.nextSetBit(i + 1)) {
+            execution.waits().serve(services.keyspace().stripe(i));
+        }
     }
 
     @Override
@@ -267,8 +262,11 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
 
     /** Runs an admitted unit. */
     boolean start(ClientSession session, Unit unit) {
+        if (scripts == null || !unit.has(CommandFlag.RUNS_SCRIPT)) {
+            return execution.run(session, unit);
+        }
         execution.kept().release();
-        return scripts != null && unit.has(CommandFlag.RUNS_SCRIPT) ? scripts.run(session, unit) : execution.run(session, unit);
+        return scripts.run(session, unit);
     }
 
     @Override
@@ -332,7 +330,7 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
      * request has to wait or the client is gone.
      */
     private int runBatch(ClientSession session) {
-        if (batch.count() == 1 || !session.plain()) {
+        if (batch.count() == 1) {
             return runEach(session);
         }
         execution.kept().begin(session);
@@ -397,27 +395,15 @@ public final class Dispatcher implements RequestRunner, NestedExecution {
         return ran;
     }
 
-    /** The first test is the only one for a read that is not linearizable. */
-    private boolean awaitsLease(long flags) {
-        return (flags & condition.barredFlags()) != 0
-                && (Admission.needsLease(flags, condition.replica()) || admission.readsWithLease(flags));
-    }
-
     private boolean runOne(ClientSession session, int i) {
         Unit unit = batch.unit(i);
-        Request request = unit.request();
-        Command<NodeCall> command = unit.command();
-        boolean inTheWay = !session.plain() || !condition.quiet()
-                || !leased && (command == null || awaitsLease(command.flagBits()));
-        if (inTheWay || command == null || !command.accepts(request.count()) || (command.flagBits() & session.guarded()) != 0
-                || !command.hasBody() || permissions.deny(session, command, request)) {
-            execution.kept().release();
-            return guarded.run(session, unit);
+        if (!session.plain() || !admission.isClear(session, unit, leased)) {
+            return guarded.run(session, unit, leased);
         }
-        if (!(command.is(CommandFlag.RUNS_SCRIPT) ? start(session, unit) : execution.run(session, unit))) {
+        if (!start(session, unit)) {
             return false;
         }
-        request.trim();
+        unit.request().trim();
         return true;
     }
 }

@@ -385,9 +385,12 @@ final class Execution {
         return Outcome.RAN;
     }
 
-    /** Runs a unit that may hold locks of any slots, and serves the clients that are blocked on keys of these slots. */
+    /** Runs a unit, and serves blocked clients if this thread holds all locks. A body that takes locks serves their clients itself. */
     private void runAndServe(Unit unit) {
         locked.run(unit, time.nowMs());
+        if (!keyspace.stripe(keyspace.stripes() - 1).heldByCurrentThread()) {
+            return;
+        }
         for (int i = 0; i < keyspace.stripes(); i++) {
             StripeLock lock = keyspace.stripe(i);
             if (lock.heldByCurrentThread() && lock.hasReadyKeys() && mayServe(unit)) {
@@ -538,7 +541,7 @@ final class Execution {
     /** Whether the current view still assigns the slot to this node. If not, this method writes the redirect. */
     private boolean hereUnderLock(Caller caller, Unit unit) {
         ClusterView view = services.view();
-        if (Router.runsHere(view, unit.slot()) || caller.trusted()) {
+        if (caller.trusted() || Admission.isClearlyHere(client(caller), unit, view)) {
             return true;
         }
         CommandException elsewhere = admission.elsewhere(client(caller), unit, view);

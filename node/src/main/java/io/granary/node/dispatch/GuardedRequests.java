@@ -9,7 +9,7 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.keyspace.HeldLongException;
 
 /**
- * Runs requests that need all checks: the client is not plain, the node is not quiet, or the request will be refused.
+ * Runs the requests of clients that are not plain, and requests that may have to wait or be refused.
  * {@link Admission} decides on the request. This class also handles replies that the client has turned off.
  */
 final class GuardedRequests {
@@ -18,27 +18,34 @@ final class GuardedRequests {
     private final Admission admission;
     private final Refusals refusals;
     private final BatchTime time;
+    private final KeptLocks kept;
     private final ReplyWriter reply;
     private final ReplyBuffer replies;
 
     GuardedRequests(
-            Dispatcher dispatcher, Admission admission, Refusals refusals, BatchTime time, ReplyWriter reply, ReplyBuffer replies) {
+            Dispatcher dispatcher, Admission admission, Refusals refusals, BatchTime time, KeptLocks kept, ReplyWriter reply,
+            ReplyBuffer replies) {
         this.dispatcher = dispatcher;
         this.admission = admission;
         this.refusals = refusals;
         this.time = time;
+        this.kept = kept;
         this.reply = reply;
         this.replies = replies;
     }
 
     /** Runs, queues or refuses a unit; returns false if it has to wait. */
-    boolean run(ClientSession session, Unit unit) {
-        if (unit.isUnknown() && Refusals.speaksHttp(unit.request())) {
-            refusals.cutOff(session);
-            return true;
-        }
+    boolean run(ClientSession session, Unit unit, boolean leased) {
         if (Admission.isExec(unit.command())) {
             unit.runs(session.transaction().queue());
+        }
+        boolean clear = admission.isClearForAny(session, unit, leased);
+        if (!clear) {
+            kept.release();
+            if (unit.isUnknown() && Refusals.speaksHttp(unit.request())) {
+                refusals.cutOff(session);
+                return true;
+            }
         }
         long mark = replies.mark();
         boolean replying = session.replyMode() == ReplyMode.ON;
@@ -47,7 +54,7 @@ final class GuardedRequests {
         }
         boolean wasAsking = session.asking();
         session.profile().called(unit.command());
-        if (!decided(session, unit)) {
+        if (!decided(session, unit, clear)) {
             if (session.replyMode() == ReplyMode.SKIP_THIS) {
                 session.replyMode(ReplyMode.SKIP_NEXT);
             }
@@ -73,19 +80,19 @@ final class GuardedRequests {
     }
 
     /** Carries out the decision on a unit. Returns false if the unit has to wait. */
-    private boolean decided(ClientSession session, Unit unit) {
+    private boolean decided(ClientSession session, Unit unit, boolean clear) {
         try {
-            return carriedOut(session, unit);
+            return carriedOut(
+                    session, unit, clear ? Admission.accept(session, unit.command()) : admission.decide(session, unit, time.nowMs()));
         } catch (HeldLongException busy) {
             dispatcher.refuse(session, unit, new CommandException(String.valueOf(busy.getMessage())));
             return true;
         }
     }
 
-    private boolean carriedOut(ClientSession session, Unit unit) {
+    private boolean carriedOut(ClientSession session, Unit unit, Admission.Verdict verdict) {
         // No switch: the JVM generates a class at the first switch over types. That takes milliseconds, and the first request that needs
         // all checks often comes right after a failover.
-        Admission.Verdict verdict = admission.decide(session, unit, time.nowMs());
         if (verdict instanceof Admission.Verdict.Run) {
             if (session.tracking() != null) {
                 session.tracking().commandBegins(reply);

@@ -25,7 +25,7 @@ import java.lang.foreign.ValueLayout;
  * and records that all of them will need ({@link RecordPrefetch}), and loads the locks.
  *
  * <p>This is safe only while no request can change how the next one is decoded. So only one request at a time is decoded for a
- * client that has not authenticated or is in a transaction. An inline request is decoded only when it is next.
+ * client that has not authenticated or may have to wait. An inline request is decoded only when it is next.
  */
 final class RequestBatch {
 
@@ -106,7 +106,7 @@ final class RequestBatch {
      */
     RequestDecoder.Result fill(ClientSession session, MemorySegment in, int at, int to) {
         return fill(
-                session, session.decoder(), session.unfinished(), in, at, to, session.plain() && condition.quiet() ? SIZE : 1);
+                session, session.decoder(), session.unfinished(), in, at, to, session.unrestricted() && condition.quiet() ? SIZE : 1);
     }
 
     /**

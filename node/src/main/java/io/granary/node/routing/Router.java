@@ -93,6 +93,11 @@ public final class Router {
         return slot < 0 ? slot == NO_KEYS : view.ok() && view.isMine(slot) && view.settled();
     }
 
+    /** As {@link #runsHere}, for a read of a client that has sent READONLY. */
+    public static boolean readsHere(ClusterView view, int slot) {
+        return slot >= 0 && view.ok() && view.settled() && view.isOfMyShard(slot);
+    }
+
     /**
      * Decides where a request for {@code slot} runs, with all checks.
      *

@@ -23,6 +23,8 @@ final class Invalidations {
     private final long sumMax;
     private final List<List<byte[]>> messages = new ArrayList<>(1);
     private long bytes;
+    /** Whether a message waits. The client reads it twice for each command, without the monitor. */
+    private volatile boolean any;
 
     Invalidations(AtomicLong sum, long sumMax) {
         this.sum = sum;
@@ -48,14 +50,17 @@ final class Invalidations {
             sum.addAndGet(added);
             messages.add(keys);
         }
+        any = true;
         return first;
     }
 
     /** Takes all waiting messages, in their order. */
-    synchronized List<List<byte[]>> take() {
-        if (messages.isEmpty()) {
-            return List.of();
-        }
+    List<List<byte[]>> take() {
+        return any ? takeAll() : List.of();
+    }
+
+    private synchronized List<List<byte[]>> takeAll() {
+        any = false;
         List<List<byte[]>> taken = List.copyOf(messages);
         forget();
         return taken;

@@ -129,7 +129,7 @@ public final class Tracking implements KeyEventListener {
         }
     }
 
-    /** Drops keys if the table has more than {@code tracking-table-max-keys}, and tells their readers. No lock is held. */
+    /** Drops keys if the table has more than {@code tracking-table-max-keys}, and tells their readers. */
     void limit() {
         limit(FORGOTTEN_AT_ONCE);
     }

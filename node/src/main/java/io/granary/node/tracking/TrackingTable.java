@@ -107,16 +107,15 @@ final class TrackingTable {
         void accept(byte[] key, long[] clients);
     }
 
-    /** Removes a random key. No lock is held. */
+    /** Removes a random key. The caller may hold locks, so this method waits for none. */
     void removeAny(RandomGenerator random, Forgotten told) {
         int first = random.nextInt(keyspace.slots());
         for (int i = 0; i < keyspace.slots(); i++) {
             int slot = first + i & keyspace.slots() - 1;
             StripeLock lock = keyspace.lock(slot);
-            if (lock.isHeldLong()) {
+            if (!lock.tryLock()) {
                 continue;
             }
-            lock.lock();
             try {
                 SlotStore store = entries.store(0, slot);
                 if (store.size() > 0) {
