@@ -40,8 +40,6 @@ record Storage(
     /** Stripes of locks in a cluster: many more than there are cores, so that two loops seldom want the same. */
     private static final int STRIPES = 1024;
 
-    private static final long REFERENCES_REACH_BYTES = 32L << 30;
-
     /** {@code maxmemory} can be at most four fifths of the reserved address space. */
     private static final int LIMIT_SHARE = 4;
     private static final int RESERVE_SHARE = 5;
@@ -73,17 +71,16 @@ record Storage(
     }
 
     /**
-     * The size of the reserved address space. Unused address space costs no memory. Up to 32 GiB a reference can address every
-     * eighth byte. Above that, records are rounded up to larger sizes. So a node that needs no more than 32 GiB gets exactly
-     * that. This holds the data, a second copy of it during a full sync, and the losses by fragmentation. The configured
-     * {@code maxmemory} always fits.
+     * The size of the reserved address space. Unused address space costs no memory. It holds the data, a second copy of them during a full
+     * sync, and the losses by fragmentation. A small region has denser tables, so a node gets one if that is enough. A large region has room
+     * for each {@code maxmemory} that the machine allows.
      */
     private static long reservedBytes(Configuration configuration) {
-        long limit = configuration.number("maxmemory").value();
+        long limit = Math.min(configuration.number("maxmemory").value(), NativeMemory.BYTES_MAX);
         long machine = Machine.memoryBytes();
         long least = (limit / LIMIT_SHARE + 1) * RESERVE_SHARE;
         long wanted = limit == 0 ? machine : Math.min(2 * least, Math.max(machine, least));
-        return Math.max(REFERENCES_REACH_BYTES, wanted);
+        return wanted <= NativeMemory.SMALL_BYTES_MAX ? NativeMemory.SMALL_BYTES_MAX : 2 * Math.max(machine, least);
     }
 
     /** The highest {@code maxmemory} that has an effect, in bytes. */

@@ -5,6 +5,7 @@ import static io.granary.slots.memory.Layouts.INT;
 import static io.granary.slots.memory.Layouts.LONG;
 import static io.granary.slots.memory.Layouts.SHORT;
 
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -16,6 +17,9 @@ import java.lang.foreign.MemorySegment;
  * 60  overflow: how many entries were placed in later buckets although this one was on their way; 255 stays 255
  * 62  12 bits: which entries have an expiry
  * </pre>
+ *
+ * <p>A reference counts in units of 8 bytes, so its 32 bits reach 32 GiB. In a larger region, buckets are <i>wide</i>: they have only 10
+ * entries, and the 8 bytes at 40 hold 6 further bits of each reference. The last two tags stay 0, so these places look empty to a reader.
  *
  * <p>Eight tags are compared at a time, as the bytes of a long. The overflow count replaces tombstones (as in F14): a search ends
  * at the first bucket that no entry has passed. The place of an entry is the offset of its bucket plus its index in the bucket.
@@ -30,6 +34,11 @@ final class Bucket {
     static final long FIRST_TAGS = 48;
     static final long LAST_TAGS = 56;
 
+    private static final int WIDE_ENTRIES = 10;
+    private static final long HIGH_PARTS = 40;
+    private static final int HIGH_BITS = 6;
+    private static final long HIGH_MASK = (1 << HIGH_BITS) - 1;
+
     private static final long OVERFLOW = 60;
     private static final long EXPIRING = 62;
     private static final int SATURATED = 255;
@@ -40,6 +49,10 @@ final class Bucket {
     private static final int TAG_MASK = 0xFF;
 
     private Bucket() {}
+
+    static int entries(boolean wide) {
+        return wide ? WIDE_ENTRIES : ENTRIES;
+    }
 
     static int tag(long hash) {
         int tag = (int) hash & TAG_MASK;
@@ -83,33 +96,43 @@ final class Bucket {
     }
 
     /** The index of an empty place, or -1. */
-    static int empty(MemorySegment memory, long bucket) {
+    static int empty(MemorySegment memory, long bucket, boolean wide) {
         long empty = zeroBytes(memory.get(LONG, bucket + FIRST_TAGS));
         if (empty != 0) {
             return Long.numberOfTrailingZeros(empty) >>> 3;
         }
-        empty = zeroTags(memory.get(LONG, bucket + LAST_TAGS));
-        return empty != 0 ? 8 + (Long.numberOfTrailingZeros(empty) >>> 3) : -1;
+        int index = 8 + (Long.numberOfTrailingZeros(zeroTags(memory.get(LONG, bucket + LAST_TAGS))) >>> 3);
+        return index < entries(wide) ? index : -1;
     }
 
-    static int reference(MemorySegment memory, long bucket, int index) {
-        return memory.get(INT, bucket + 4L * index);
+    /** The address of an entry's record; 0 for an empty place. */
+    static long record(MemorySegment memory, long bucket, int index, boolean wide) {
+        long units = memory.get(INT, bucket + 4L * index) & 0xFFFFFFFFL;
+        if (wide) {
+            units |= (memory.get(LONG, bucket + HIGH_PARTS) >>> HIGH_BITS * index & HIGH_MASK) << Integer.SIZE;
+        }
+        return units << Reference.UNIT_LOG;
     }
 
-    static void reference(MemorySegment memory, long bucket, int index, int reference) {
-        memory.set(INT, bucket + 4L * index, reference);
+    static void record(MemorySegment memory, long bucket, int index, boolean wide, long record) {
+        long units = record >>> Reference.UNIT_LOG;
+        memory.set(INT, bucket + 4L * index, (int) units);
+        if (wide) {
+            long others = memory.get(LONG, bucket + HIGH_PARTS) & ~(HIGH_MASK << HIGH_BITS * index);
+            memory.set(LONG, bucket + HIGH_PARTS, others | units >>> Integer.SIZE << HIGH_BITS * index);
+        }
     }
 
-    static void put(MemorySegment memory, long bucket, int index, int reference, int tag, boolean expiring) {
-        reference(memory, bucket, index, reference);
+    static void put(MemorySegment memory, long bucket, int index, boolean wide, long record, int tag, boolean expiring) {
+        record(memory, bucket, index, wide, record);
         memory.set(BYTE, bucket + FIRST_TAGS + index, (byte) tag);
         if (expiring) {
             expiring(memory, bucket, index, true);
         }
     }
 
-    static void clear(MemorySegment memory, long bucket, int index) {
-        reference(memory, bucket, index, 0);
+    static void clear(MemorySegment memory, long bucket, int index, boolean wide) {
+        record(memory, bucket, index, wide, 0);
         memory.set(BYTE, bucket + FIRST_TAGS + index, (byte) 0);
         expiring(memory, bucket, index, false);
     }

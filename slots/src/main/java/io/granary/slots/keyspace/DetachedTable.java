@@ -1,9 +1,9 @@
 package io.granary.slots.keyspace;
 
-import static io.granary.slots.memory.Layouts.INT;
 import static io.granary.slots.memory.Layouts.LONG;
 
 import io.granary.slots.memory.Heap;
+import io.granary.slots.memory.Reference;
 import io.granary.slots.tree.RemovedTrees;
 import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.MemorySegment;
@@ -28,7 +28,7 @@ public final class DetachedTable {
     private final int slot;
     private final RemovedTrees trees;
     private final MemorySegment memory;
-    private final int shift;
+    private final boolean wide;
     private final long base;
     private final int buckets;
     private final long oldBase;
@@ -59,7 +59,7 @@ public final class DetachedTable {
         this.slot = slot;
         this.trees = trees;
         this.memory = heap.memory().segment();
-        this.shift = heap.memory().referenceShift();
+        this.wide = heap.memory().isLarge();
         this.base = base;
         this.buckets = buckets;
         this.oldBase = oldBase;
@@ -169,7 +169,7 @@ public final class DetachedTable {
     public void freeFirst() {
         // also moves on from a bucket whose records are all free
         long record = first();
-        Bucket.clear(memory, bucket(next), Integer.numberOfTrailingZeros(Bucket.taken(memory, bucket(next))));
+        Bucket.clear(memory, bucket(next), Integer.numberOfTrailingZeros(Bucket.taken(memory, bucket(next))), wide);
         freeCounted(record);
     }
 
@@ -224,11 +224,11 @@ public final class DetachedTable {
     }
 
     private long record(long bucket, int entry) {
-        return (Bucket.reference(memory, bucket, entry) & 0xFFFFFFFFL) << shift;
+        return Bucket.record(memory, bucket, entry, wide);
     }
 
     private long head(long record) {
-        return (memory.get(INT, RecordLayout.valueOffset(memory, record, RecordLayout.header(memory, record))) & 0xFFFFFFFFL) << shift;
+        return Reference.read(memory, RecordLayout.valueOffset(memory, record, RecordLayout.header(memory, record)));
     }
 
     /** The memory that a record takes with its large value. */
@@ -243,8 +243,8 @@ public final class DetachedTable {
      */
     private void touch(long bucket) {
         long sum = 0;
-        for (int entry = 0; entry < Bucket.ENTRIES; entry++) {
-            sum += memory.get(LONG, (Bucket.reference(memory, bucket, entry) & 0xFFFFFFFFL) << shift);
+        for (int entry = 0; entry < Bucket.entries(wide); entry++) {
+            sum += memory.get(LONG, record(bucket, entry));
         }
         touched += sum;
     }

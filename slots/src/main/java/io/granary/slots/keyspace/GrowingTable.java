@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * {@code position * buckets >>> 32}. So a table can have any number of buckets, and a higher position never has a lower home
  * bucket. An entry lies in the first bucket with room, starting with its home bucket. The first bucket of the table follows the
  * last one. Each full bucket that an entry has passed adds the entry to its overflow count. So a search ends at a bucket with an
- * overflow count of 0. A table is at most 7/8 full and grows by a third, so it takes about 7 bytes for each entry.
+ * overflow count of 0. A table is at most 7/8 full and grows by a third, so it takes about 7 bytes for each entry,
+ * and a fifth more with wide buckets.
  *
  * <p><b>Moving.</b> A small table is rebuilt at once. The entries of a large table move to the new table in the order of
  * positions, a few buckets with each write. Entries whose home is an old bucket below {@link TableMove#next} are in the new
@@ -61,7 +62,7 @@ abstract sealed class GrowingTable permits SlotTable {
     final MemorySegment memory;
     final Heap heap;
     final KeyHash keyHash;
-    private final int shift;
+    final boolean wide;
     private final long order;
 
     /** The address and the number of buckets of the table that new entries go to. */
@@ -88,7 +89,7 @@ abstract sealed class GrowingTable permits SlotTable {
         this.keyHash = keyHash;
         this.order = keyHash.order();
         this.memory = heap.memory().segment();
-        this.shift = heap.memory().referenceShift();
+        this.wide = heap.memory().isLarge();
     }
 
     /** The number of entries. */
@@ -111,12 +112,12 @@ abstract sealed class GrowingTable permits SlotTable {
         return hash * order >>> Integer.SIZE;
     }
 
-    final long record(int reference) {
-        return (reference & 0xFFFFFFFFL) << shift;
+    final long record(long bucket, int entry) {
+        return Bucket.record(memory, bucket, entry, wide);
     }
 
-    final int reference(long record) {
-        return (int) (record >>> shift);
+    final int entriesOfBucket() {
+        return Bucket.entries(wide);
     }
 
     static boolean isInOld(TableMove move, long position) {
@@ -157,14 +158,14 @@ abstract sealed class GrowingTable permits SlotTable {
 
     /** Makes room for this many entries in an empty table, so that they are not moved again and again while the table fills. */
     public final void expect(long entries) {
-        if (base == EMPTY_BASE && entries > Bucket.ENTRIES) {
-            rebuild(wholeBuckets(entries * 8 / 7 / Bucket.ENTRIES + 1));
+        if (base == EMPTY_BASE && entries > entriesOfBucket()) {
+            rebuild(wholeBuckets(entries * 8 / 7 / entriesOfBucket() + 1));
         }
     }
 
     /** The most entries that a table of this size takes. A table with a single bucket may be full. */
-    private static long limit(int count) {
-        long room = (long) count * Bucket.ENTRIES;
+    private long limit(int count) {
+        long room = (long) count * entriesOfBucket();
         return count == 1 ? room : room - (room >>> 3);
     }
 
@@ -190,9 +191,9 @@ abstract sealed class GrowingTable permits SlotTable {
         long index = home(position(hash), count);
         for (int looked = 0; looked < count; looked++) {
             long bucket = table + (index << Bucket.LOG);
-            int entry = Bucket.empty(memory, bucket);
+            int entry = Bucket.empty(memory, bucket, wide);
             if (entry >= 0) {
-                Bucket.put(memory, bucket, entry, reference(record), Bucket.tag(hash), expiring);
+                Bucket.put(memory, bucket, entry, wide, record, Bucket.tag(hash), expiring);
                 return;
             }
             if (Bucket.passed(memory, bucket) >= CROWDED) {
@@ -222,7 +223,7 @@ abstract sealed class GrowingTable permits SlotTable {
 
     private void dropFrom(long table, int count, long place, long home) {
         long bucket = bucketOf(place);
-        Bucket.clear(memory, bucket, entryOf(place));
+        Bucket.clear(memory, bucket, entryOf(place), wide);
         long index = home;
         for (long passed = table + (index << Bucket.LOG); passed != bucket; passed = table + (index << Bucket.LOG)) {
             Bucket.passedNoMore(memory, passed);
@@ -237,8 +238,8 @@ abstract sealed class GrowingTable permits SlotTable {
             freeTables();
         } else if (move != null) {
             step();
-        } else if (buckets > 1 && size * 3 < (long) buckets * Bucket.ENTRIES && (--removalsToLook <= 0 || size == FEW)) {
-            int smaller = wholeBuckets(Math.max(1, (size * 10 / 7 + Bucket.ENTRIES - 1) / Bucket.ENTRIES));
+        } else if (buckets > 1 && size * 3 < (long) buckets * entriesOfBucket() && (--removalsToLook <= 0 || size == FEW)) {
+            int smaller = wholeBuckets(Math.max(1, (size * 10 / 7 + entriesOfBucket() - 1) / entriesOfBucket()));
             if (smaller < buckets && (size <= FEW || Spread.isEven(memory, base, buckets, size))) {
                 shrinkTo(smaller);
             } else {
@@ -318,8 +319,8 @@ abstract sealed class GrowingTable permits SlotTable {
         long sum = 0;
         long end = moving.base + (Math.min((long) moving.next + MOVED_PER_WRITE, moving.buckets) << Bucket.LOG);
         for (long bucket = moving.base + ((long) moving.next << Bucket.LOG); bucket < end; bucket += Bucket.BYTES) {
-            for (int entry = 0; entry < Bucket.ENTRIES; entry++) {
-                sum += RecordLayout.header(memory, record(Bucket.reference(memory, bucket, entry)));
+            for (int entry = 0; entry < entriesOfBucket(); entry++) {
+                sum += RecordLayout.header(memory, record(bucket, entry));
             }
         }
         touched = sum;
@@ -354,7 +355,7 @@ abstract sealed class GrowingTable permits SlotTable {
             work += 1 + Integer.bitCount(taken);
             for (int bits = taken; bits != 0; bits &= bits - 1) {
                 int entry = Integer.numberOfTrailingZeros(bits);
-                long record = record(Bucket.reference(memory, bucket, entry));
+                long record = record(bucket, entry);
                 long hash = hash(record);
                 if (home(position(hash), moving.buckets) == home) {
                     dropFrom(moving.base, moving.buckets, bucket | entry, home);

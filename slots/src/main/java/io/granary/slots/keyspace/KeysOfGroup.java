@@ -113,7 +113,7 @@ final class KeysOfGroup implements EvictionSource {
     private void show(SlotStore store, long bucket, StoreVisitor visitor) {
         int bits = onlyExpiring ? Bucket.expiring(store.memory, bucket) : Bucket.taken(store.memory, bucket);
         for (; bits != 0; bits &= bits - 1) {
-            long record = store.table().record(Bucket.reference(store.memory, bucket, Integer.numberOfTrailingZeros(bits)));
+            long record = store.table().record(bucket, Integer.numberOfTrailingZeros(bits));
             if (covers(store, record)) {
                 emptyRounds = 0;
                 keysLeft--;

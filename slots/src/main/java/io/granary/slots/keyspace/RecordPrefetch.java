@@ -27,7 +27,7 @@ public final class RecordPrefetch {
     private static final long REACH_MAX = 2 * Bucket.BYTES;
 
     private final MemorySegment memory;
-    private final int referenceShift;
+    private final boolean wide;
     private final long lastTouchable;
     private final long[] hashes;
     /** For each key, first the address of its bucket, then that of its record. */
@@ -38,7 +38,7 @@ public final class RecordPrefetch {
     /** @param keysMax the most keys between two calls of {@link #run} */
     public RecordPrefetch(Keyspace keyspace, int keysMax) {
         memory = keyspace.memory().segment();
-        referenceShift = keyspace.memory().referenceShift();
+        wide = keyspace.memory().isLarge();
         lastTouchable = SlotTable.lastTouchable(memory);
         hashes = new long[keysMax];
         places = new long[keysMax];
@@ -105,8 +105,7 @@ public final class RecordPrefetch {
                     Bucket.zeroBytes(memory.get(LONG, bucket + Bucket.FIRST_TAGS) ^ pattern),
                     Bucket.zeroTags(lastWord ^ pattern));
             if (bits != 0) {
-                int reference = Bucket.reference(memory, bucket, Integer.numberOfTrailingZeros(bits));
-                return (reference & 0xFFFFFFFFL) << referenceShift;
+                return Bucket.record(memory, bucket, Integer.numberOfTrailingZeros(bits), wide);
             }
             if (Bucket.overflow(lastWord) == 0) {
                 return 0;

@@ -189,7 +189,7 @@ public final class SlotStore extends WritableRecords {
         boolean removed = false;
         for (int bits = Bucket.expiring(memory, bucket); bits != 0; bits &= bits - 1) {
             int entry = Integer.numberOfTrailingZeros(bits);
-            long record = table.record(Bucket.reference(memory, bucket, entry));
+            long record = table.record(bucket, entry);
             long ttlMs = expiry(record) - nowMs;
             sample.looked++;
             if (ttlMs < 0) {

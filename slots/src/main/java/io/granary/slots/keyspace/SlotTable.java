@@ -49,14 +49,14 @@ public final class SlotTable extends GrowingTable {
             long lastWord = m.get(LONG, bucket + Bucket.LAST_TAGS);
             long matches = Bucket.zeroBytes(m.get(LONG, bucket + Bucket.FIRST_TAGS) ^ pattern);
             for (; matches != 0; matches &= matches - 1) {
-                long record = record(Bucket.reference(m, bucket, Long.numberOfTrailingZeros(matches) >>> 3));
+                long record = record(bucket, Long.numberOfTrailingZeros(matches) >>> 3);
                 if (RecordLayout.keyEquals(m, record, key, offset, length)) {
                     return record;
                 }
             }
             matches = Bucket.zeroTags(lastWord ^ pattern);
             for (; matches != 0; matches &= matches - 1) {
-                long record = record(Bucket.reference(m, bucket, 8 + (Long.numberOfTrailingZeros(matches) >>> 3)));
+                long record = record(bucket, 8 + (Long.numberOfTrailingZeros(matches) >>> 3));
                 if (RecordLayout.keyEquals(m, record, key, offset, length)) {
                     return record;
                 }
@@ -86,7 +86,6 @@ public final class SlotTable extends GrowingTable {
     }
 
     private long placeIn(long table, int count, long record, long hash) {
-        int reference = reference(record);
         long pattern = Bucket.pattern(hash);
         long index = home(position(hash), count);
         for (int looked = 0; looked < count; looked++) {
@@ -95,7 +94,7 @@ public final class SlotTable extends GrowingTable {
             long lastMatches = Bucket.zeroTags(memory.get(LONG, bucket + Bucket.LAST_TAGS) ^ pattern);
             for (int bits = Bucket.bits(matches, lastMatches); bits != 0; bits &= bits - 1) {
                 int entry = Integer.numberOfTrailingZeros(bits);
-                if (Bucket.reference(memory, bucket, entry) == reference) {
+                if (record(bucket, entry) == record) {
                     return bucket | entry;
                 }
             }
@@ -121,7 +120,7 @@ public final class SlotTable extends GrowingTable {
 
     /** Makes an entry refer to the new address of its record. */
     void repoint(long place, long record) {
-        Bucket.reference(memory, bucketOf(place), entryOf(place), reference(record));
+        Bucket.record(memory, bucketOf(place), entryOf(place), wide, record);
     }
 
     /** Notes whether the record of an entry has an expiry. */
@@ -156,7 +155,7 @@ public final class SlotTable extends GrowingTable {
         for (int looked = 0; looked < count; looked++) {
             long bucket = table + (index << Bucket.LOG);
             for (int bits = Bucket.taken(memory, bucket); bits != 0; bits &= bits - 1) {
-                long record = record(Bucket.reference(memory, bucket, Integer.numberOfTrailingZeros(bits)));
+                long record = record(bucket, Integer.numberOfTrailingZeros(bits));
                 long at = position(hash(record));
                 if (at >= position && at < end) {
                     visitor.visit(record);
@@ -191,7 +190,7 @@ public final class SlotTable extends GrowingTable {
         for (int looked = 0; looked < count; looked++) {
             long bucket = table + (index << Bucket.LOG);
             for (int bits = Bucket.taken(memory, bucket); bits != 0; bits &= bits - 1) {
-                visitor.visit(record(Bucket.reference(memory, bucket, Integer.numberOfTrailingZeros(bits))));
+                visitor.visit(record(bucket, Integer.numberOfTrailingZeros(bits)));
             }
             if (Bucket.overflow(memory, bucket) == 0) {
                 break;
@@ -248,13 +247,13 @@ public final class SlotTable extends GrowingTable {
         if (size() == 0) {
             return SlotStore.NONE;
         }
-        long places = allBuckets() * Bucket.ENTRIES;
+        long places = allBuckets() * entriesOfBucket();
         for (int i = 0; i < RANDOM_TRIES; i++) {
             long place = random.nextLong(places);
-            long bucket = bucketNumber(place / Bucket.ENTRIES);
-            int entry = (int) (place % Bucket.ENTRIES);
+            long bucket = bucketNumber(place / entriesOfBucket());
+            int entry = (int) (place % entriesOfBucket());
             if ((Bucket.taken(memory, bucket) & 1 << entry) != 0) {
-                return record(Bucket.reference(memory, bucket, entry));
+                return record(bucket, entry);
             }
         }
         // The table is nearly empty for the moment. The next record after a random place is random enough.
@@ -267,7 +266,7 @@ public final class SlotTable extends GrowingTable {
             long bucket = bucketNumber((start + i) % count);
             int taken = Bucket.taken(memory, bucket);
             if (taken != 0) {
-                return record(Bucket.reference(memory, bucket, Integer.numberOfTrailingZeros(taken)));
+                return record(bucket, Integer.numberOfTrailingZeros(taken));
             }
         }
         return SlotStore.NONE;
@@ -279,17 +278,17 @@ public final class SlotTable extends GrowingTable {
      */
     public int sample(RandomGenerator random, int max, boolean onlyExpiring, RecordVisitor visitor) {
         long count = allBuckets();
-        long place = random.nextLong(count * Bucket.ENTRIES);
-        long number = place / Bucket.ENTRIES;
+        long place = random.nextLong(count * entriesOfBucket());
+        long number = place / entriesOfBucket();
         // The sample may begin inside a bucket. Otherwise it would seldom reach the last entries of a full one.
-        int from = -1 << (int) (place % Bucket.ENTRIES);
+        int from = -1 << (int) (place % entriesOfBucket());
         int left = max;
         for (long looked = 0; looked <= Math.min(count, SAMPLE_BUCKETS) && left > 0; looked++) {
             long bucket = bucketNumber(number);
             int places = looked == 0 ? from : looked == count ? ~from : -1;
             int bits = (onlyExpiring ? Bucket.expiring(memory, bucket) : Bucket.taken(memory, bucket)) & places;
             for (; bits != 0 && left > 0; bits &= bits - 1, left--) {
-                visitor.visit(record(Bucket.reference(memory, bucket, Integer.numberOfTrailingZeros(bits))));
+                visitor.visit(record(bucket, Integer.numberOfTrailingZeros(bits)));
             }
             number = number + 1 == count ? 0 : number + 1;
         }
@@ -332,8 +331,8 @@ public final class SlotTable extends GrowingTable {
         long sum = 0;
         for (long i = 0; i < Math.min(count, size - home); i++) {
             long line = first + (i << Bucket.LOG);
-            for (int entry = 0; entry < Bucket.ENTRIES && line <= lastTouchable; entry++) {
-                long record = record(Bucket.reference(m, line, entry));
+            for (int entry = 0; entry < entriesOfBucket() && line <= lastTouchable; entry++) {
+                long record = record(line, entry);
                 sum += record <= lastTouchable ? m.get(LONG, record) + m.get(LONG, record + Bucket.BYTES) : 0;
             }
         }

@@ -93,7 +93,7 @@ final class StoreEvacuation {
         int found = 0;
         for (int bits = taken; bits != 0; bits &= bits - 1) {
             int entry = Integer.numberOfTrailingZeros(bits);
-            long record = store.table().record(Bucket.reference(store.memory, bucket, entry));
+            long record = store.table().record(bucket, entry);
             if (store.hasHadTrees && store.isLarge(record)) {
                 large[found++] = store.hash(record);
                 continue;
@@ -116,7 +116,7 @@ final class StoreEvacuation {
     private void touch(SlotStore store, long bucket, int taken) {
         long sum = 0;
         for (int bits = taken; bits != 0; bits &= bits - 1) {
-            long record = store.table().record(Bucket.reference(store.memory, bucket, Integer.numberOfTrailingZeros(bits)));
+            long record = store.table().record(bucket, Integer.numberOfTrailingZeros(bits));
             sum += store.hasHadTrees || evacuation.isLeaving(record) ? store.header(record) : 0;
         }
         touched += sum;

@@ -1,10 +1,10 @@
 package io.granary.slots.keyspace;
 
 import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
 
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.Layouts;
+import io.granary.slots.memory.Reference;
 import io.granary.slots.tree.CellOwner;
 import io.granary.slots.tree.RemovedTrees;
 import io.granary.slots.tree.Trees;
@@ -137,7 +137,7 @@ abstract sealed class StoredRecords implements CellOwner permits WritableRecords
 
     /** The address of a large value's head; see {@link #isLarge}. */
     public final long head(long record) {
-        return table.record(memory.get(INT, RecordLayout.valueOffset(memory, record, header(record))));
+        return Reference.read(memory, RecordLayout.valueOffset(memory, record, header(record)));
     }
 
     /** The bytes of a large value; 0 for any other value. */
@@ -218,7 +218,7 @@ abstract sealed class StoredRecords implements CellOwner permits WritableRecords
     final void refer(long record, long head) {
         hasHadTrees = true;
         RecordLayout.large(memory, record);
-        memory.set(INT, RecordLayout.valueOffset(memory, record, header(record)), table.reference(head));
+        Reference.write(memory, RecordLayout.valueOffset(memory, record, header(record)), head);
         treeGroup(head, RecordLayout.group(header(record)));
     }
 

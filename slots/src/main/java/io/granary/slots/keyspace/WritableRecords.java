@@ -2,6 +2,7 @@ package io.granary.slots.keyspace;
 
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.memory.Reference;
 import io.granary.slots.tree.RemovedTrees;
 import io.granary.slots.tree.ValueHead;
 import java.lang.foreign.MemorySegment;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 abstract sealed class WritableRecords extends StoredRecords permits SlotStore {
 
     /** The length of a value that a reference to a tree will replace. */
-    public static final int REFERENCE_BYTES = Integer.BYTES;
+    public static final int REFERENCE_BYTES = Reference.BYTES;
 
     private static final long SLACK_LIMIT = 1 << 20;
 

@@ -33,23 +33,29 @@ public final class Heap {
 
     static {
         try {
-            USED_BYTES = MethodHandles.lookup().findVarHandle(Heap.class, "usedBytes", long.class);
+            USED_BYTES = MethodHandles.lookup().findVarHandle(CountingLock.class, "usedBytes", long.class);
         } catch (ReflectiveOperationException e) {
             throw new ExceptionInInitializerError(e);
         }
+    }
+
+    /**
+     * Each allocation writes the lock and the count. In one object, they mostly share a cache line, so only this line moves between the
+     * cores. The fields of the heap stay in the caches of all cores.
+     */
+    private static final class CountingLock extends SpinLock {
+        long usedBytes;
     }
 
     private final NativeMemory memory;
     private final MemorySegment segment;
     private final PageTable table;
     private final PageAllocator pages;
-    private final long unitMask;
     private final boolean poison;
     private final int number;
     /** The first slab of each list: for each class the open slabs with room, and from {@link #CLOSED} on the closed ones. */
     private final int[] lists = new int[CLOSED + SizeClasses.COUNT];
-    private final SpinLock lock = new SpinLock();
-    private long usedBytes;
+    private final CountingLock lock = new CountingLock();
     /** The bytes of all runs, and of all cells in slabs, used or not. */
     private long heldBytes;
 
@@ -65,7 +71,6 @@ public final class Heap {
         this.segment = memory.segment();
         this.table = memory.table();
         this.pages = memory.pages();
-        this.unitMask = (1L << memory.referenceShift()) - 1;
         this.poison = memory.poison();
     }
 
@@ -75,7 +80,7 @@ public final class Heap {
 
     /** The exact number of bytes in allocated cells and runs. */
     public long usedBytes() {
-        return (long) USED_BYTES.getOpaque(this);
+        return (long) USED_BYTES.getOpaque(lock);
     }
 
     /** The bytes of the free cells in slabs. Any thread may ask, and gets an approximate number while others use the heap. */
@@ -84,30 +89,28 @@ public final class Heap {
     }
 
     private void use(long bytes) {
-        USED_BYTES.setOpaque(this, usedBytes + bytes);
+        USED_BYTES.setOpaque(lock, lock.usedBytes + bytes);
     }
 
     /** The number of bytes that an allocation of {@code bytes} takes in fact. */
     public long rounded(long bytes) {
-        return SizeClasses.rounded(bytes + unitMask & ~unitMask);
+        return SizeClasses.rounded(bytes);
     }
 
     /**
      * Allocates at least {@code bytes} bytes, which must be more than 0. Their contents are undefined. Returns the offset, which
-     * is a multiple of 8 and of the unit of references. If {@code bytes} is a multiple of 64, so is the offset.
+     * is a multiple of 8. If {@code bytes} is a multiple of 64, so is the offset.
      */
     public long allocate(long bytes) {
-        long size = bytes + unitMask & ~unitMask;
-        return size <= SizeClasses.LARGEST ? allocateCell(SizeClasses.of((int) size)) : allocateRun(size, false);
+        return bytes <= SizeClasses.LARGEST ? allocateCell(SizeClasses.of((int) bytes)) : allocateRun(bytes, false);
     }
 
     /** As {@link #allocate}, but all bytes are zero. */
     public long allocateZeroed(long bytes) {
-        long size = bytes + unitMask & ~unitMask;
-        if (size > SizeClasses.LARGEST) {
-            return allocateRun(size, true);
+        if (bytes > SizeClasses.LARGEST) {
+            return allocateRun(bytes, true);
         }
-        int sizeClass = SizeClasses.of((int) size);
+        int sizeClass = SizeClasses.of((int) bytes);
         long offset = allocateCell(sizeClass);
         segment.asSlice(offset, SizeClasses.size(sizeClass)).fill((byte) 0);
         return offset;

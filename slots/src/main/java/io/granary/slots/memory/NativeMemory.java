@@ -11,24 +11,25 @@ import java.lang.foreign.MemorySegment;
  * fault. For this reason table lines and records can be read ahead without a lock. All accesses use {@link #segment()}, which
  * checks the bounds.
  *
- * <p>An address in the region is an offset from its beginning. Data structures with many addresses store them as references:
- * unsigned 32-bit numbers in units of {@code 1 << referenceShift} bytes. The unit is 8 bytes for regions up to 32 GiB, and 16 or
- * more bytes for larger ones (like compressed pointers of the JVM). The region begins with the page table, so 0 is never the
- * address of an allocation.
+ * <p>An address in the region is an offset from its beginning. Data structures with many addresses store them in fewer
+ * bytes ({@link Reference}). The region begins with the page table, so 0 is never the address of an allocation.
  */
 public final class NativeMemory implements AutoCloseable {
 
+    /** The largest region in which 32 bits tell each allocation. */
+    public static final long SMALL_BYTES_MAX = 32L << 30;
+
+    /** The largest region. The tables of keys have 38 bits for an allocation. */
+    public static final long BYTES_MAX = 2L << 40;
+
     private static final long HUGE_PAGE = 2 << 20;
     private static final long LEAST_BYTES = 16 << 20;
-    private static final int LEAST_SHIFT = 3;
-    private static final int GREATEST_SHIFT = 6;
 
     private final SystemMemory system;
     private final MemoryOptions options;
     private final long mappedAddress;
     private final long mappedBytes;
     private final MemorySegment segment;
-    private final int referenceShift;
     private final PageTable table;
     private final PageAllocator pages;
     private final Heap fixedHeap;
@@ -41,11 +42,10 @@ public final class NativeMemory implements AutoCloseable {
         this.mappedBytes = mappedBytes;
         long base = mappedAddress + HUGE_PAGE - 1 & -HUGE_PAGE;
         this.segment = MemorySegment.ofAddress(base).reinterpret(bytes);
-        this.referenceShift = shiftFor(bytes);
         this.table = new PageTable(segment);
         long tableBytes = (bytes >>> PageTable.PAGE_LOG << PageTable.ENTRY_LOG) + HUGE_PAGE - 1 & -HUGE_PAGE;
         this.pages = new PageAllocator(
-                this, table, (int) (tableBytes >>> PageTable.PAGE_LOG), (int) (bytes >>> PageTable.PAGE_LOG));
+                this, table, (int) (tableBytes >>> PageTable.PAGE_LOG), (int) (bytes >>> PageTable.PAGE_LOG) - 1);
         this.fixedHeap = new Heap(this);
         if (options.hugePages()) {
             // The first data comes into small pages: a node without keys would otherwise take 2 MB for a few records.
@@ -59,12 +59,11 @@ public final class NativeMemory implements AutoCloseable {
 
     /**
      * Reserves a region of {@code bytes}. If the operating system refuses, tries half of it, then a quarter, and so on. Twice the
-     * physical memory leaves room for fragmentation. A region of at most 32 GiB has the smallest cells.
+     * physical memory leaves room for fragmentation.
      */
     public static NativeMemory reserve(long bytes, MemoryOptions options) {
         SystemMemory system = new SystemMemory();
-        long limit = 1L << Integer.SIZE + GREATEST_SHIFT;
-        long size = Math.clamp(bytes, LEAST_BYTES, limit) & -HUGE_PAGE;
+        long size = Math.clamp(bytes, LEAST_BYTES, BYTES_MAX) & -HUGE_PAGE;
         while (size >= LEAST_BYTES) {
             long mapped = size + HUGE_PAGE;
             long address = system.reserve(mapped);
@@ -85,14 +84,6 @@ public final class NativeMemory implements AutoCloseable {
         return MemorySegment.ofAddress(address).reinterpret(bytes, arena, _ -> system.release(address, bytes));
     }
 
-    private static int shiftFor(long bytes) {
-        int shift = LEAST_SHIFT;
-        while (bytes > 1L << Integer.SIZE + shift) {
-            shift++;
-        }
-        return shift;
-    }
-
     /** The region, which contains all keys, values and tables. */
     public MemorySegment segment() {
         return segment;
@@ -103,9 +94,9 @@ public final class NativeMemory implements AutoCloseable {
         return segment.byteSize();
     }
 
-    /** The binary logarithm of the unit of references. */
-    public int referenceShift() {
-        return referenceShift;
+    /** Whether the region has more than {@link #SMALL_BYTES_MAX}. */
+    public boolean isLarge() {
+        return size() > SMALL_BYTES_MAX;
     }
 
     /** The heap for data whose cells cannot move. Among other cells, each of them would keep a slab from becoming empty. */

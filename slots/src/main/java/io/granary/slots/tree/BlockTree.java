@@ -5,6 +5,7 @@ import static io.granary.slots.memory.Layouts.INT;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -60,7 +61,7 @@ public abstract class BlockTree extends TreeNodes {
     /** Creates the tree below this value, which has just been created. If there is no memory, neither of them remains. */
     final void createBelow(BlockTree tree) {
         try {
-            head.belowReference(reference(tree.create(below)));
+            head.below(tree.create(below));
         } catch (MemoryExhaustedException e) {
             destroy();
             throw e;
@@ -203,11 +204,11 @@ public abstract class BlockTree extends TreeNodes {
         int done = 0;
         try {
             for (; done < places.size(); done++) {
-                memory.set(INT, places.get(done), reference(copyCell(cell(memory.get(INT, places.get(done))))));
+                Reference.write(memory, places.get(done), copyCell(Reference.read(memory, places.get(done))));
             }
         } catch (MemoryExhaustedException e) {
             for (int i = 0; i < done; i++) {
-                release(cell(memory.get(INT, places.get(i))));
+                release(Reference.read(memory, places.get(i)));
             }
             release(copied);
             throw e;
@@ -247,7 +248,7 @@ public abstract class BlockTree extends TreeNodes {
             return false;
         }
         long entry = entry(height - 1);
-        long next = cell(Node.reference(memory, entry + entryBytes));
+        long next = Node.child(memory, entry + entryBytes);
         int used = used(memory, leaf);
         int added = used(memory, next) - LEAF_HEADER_BYTES;
         if (used + added > leafBytesMax / 4 * 3

@@ -19,14 +19,6 @@ final class Cell {
 
     private Cell() {}
 
-    static long offset(int reference, int shift) {
-        return (reference & 0xFFFFFFFFL) << shift;
-    }
-
-    static int reference(long offset, int shift) {
-        return (int) (offset >>> shift);
-    }
-
     static int flags(MemorySegment memory, long cell) {
         return memory.get(BYTE, cell);
     }

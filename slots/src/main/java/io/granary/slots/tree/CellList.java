@@ -1,6 +1,6 @@
 package io.granary.slots.tree;
 
-import io.granary.slots.memory.Layouts;
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
@@ -30,9 +30,9 @@ final class CellList {
     }
 
     /** Replaces the addresses of references with the cells that they refer to, from an index on. */
-    void resolve(int from, MemorySegment memory, int shift) {
+    void resolve(int from, MemorySegment memory) {
         for (int i = from; i < size; i++) {
-            cells[i] = Cell.offset(memory.get(Layouts.INT, cells[i]), shift);
+            cells[i] = Reference.read(memory, cells[i]);
         }
     }
 

@@ -15,7 +15,8 @@ import io.granary.slots.memory.NativeMemory;
  */
 abstract class CountedScores extends BlockTree {
 
-    private static final int LEAF_ENTRIES_MAX = 84;
+    /** A full leaf fits into a cell of 1 KB. */
+    private static final int LEAF_ENTRIES_MAX = 78;
 
     private static final int DIFFERENT = Node.KEY + Double.BYTES;
     private static final int LOWEST = DIFFERENT + Integer.BYTES;

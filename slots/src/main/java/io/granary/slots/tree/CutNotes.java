@@ -19,7 +19,6 @@ public final class CutNotes {
     private final CutNote added;
 
     private final ValueHead head;
-    private final int shift;
     private long first;
     private long last;
 
@@ -28,7 +27,6 @@ public final class CutNotes {
         MemorySegment segment = memory.segment();
         added = new CutNote(segment);
         head = new ValueHead(segment);
-        shift = memory.referenceShift();
     }
 
     /**
@@ -47,7 +45,7 @@ public final class CutNotes {
         added.write(of, key, keyOffset, keyLength);
         added.write(database, slot, expiryMs, accessClock, blessed ? kind | CutNote.BLESSED : kind, limit);
         head.at(of).cut();
-        long below = TreeKind.of(head.kind()).isTreeBelowRead() ? head.below(shift) : 0;
+        long below = TreeKind.of(head.kind()).isTreeBelowRead() ? head.below() : 0;
         if (below != 0) {
             added.writeBelow(below);
             head.at(below).cut();

@@ -5,6 +5,7 @@ import static io.granary.slots.memory.Layouts.INT;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -45,7 +46,7 @@ public final class ElementTree extends BlockTree implements Elements {
     @Override
     public void open(CellOwner owner, long of) {
         super.open(owner, of);
-        names.open(below, head.below(shift));
+        names.open(below, head.below());
     }
 
     // -- reading
@@ -67,7 +68,7 @@ public final class ElementTree extends BlockTree implements Elements {
      */
     @Override
     public long element(int number) {
-        return element(cell(head.root()), head.height(), number);
+        return element(head.root(), head.height(), number);
     }
 
     private long element(long root, int height, int number) {
@@ -80,14 +81,14 @@ public final class ElementTree extends BlockTree implements Elements {
             // the last node may have one child more
             int index = Math.min(left / elements, Node.children(m, cell) - 1);
             left -= index * elements;
-            cell = cell(Node.reference(m, entry(cell, index)));
+            cell = Node.child(m, entry(cell, index));
         }
-        return (level == 0 ? cell : cell(Node.reference(m, entry(cell, left)))) + LEAF_HEADER_BYTES;
+        return (level == 0 ? cell : Node.child(m, entry(cell, left))) + LEAF_HEADER_BYTES;
     }
 
     @Override
     public void elements(int[] numbers, int count, long[] addresses) {
-        long root = cell(head.root());
+        long root = head.root();
         int height = head.height();
         for (int i = 0; i < count; i++) {
             addresses[i] = element(root, height, numbers[i]);
@@ -192,9 +193,9 @@ public final class ElementTree extends BlockTree implements Elements {
             seek(number);
             ownPath();
             long removed = leaf;
-            memory.set(INT, entry(height - 1), reference(moved));
+            Reference.write(memory, entry(height - 1), moved);
             seekLastLeaf();
-            memory.set(INT, entry(height - 1), reference(removed));
+            Reference.write(memory, entry(height - 1), removed);
         }
         removeLast();
     }

@@ -87,7 +87,7 @@ abstract class ExpiringTree extends HashedTree {
     final boolean seekExpired(long nowMs) {
         if (head.height() == 0) {
             height = 0;
-            leaf = cell(head.root());
+            leaf = head.root();
             return head.earliestExpiryMs() < nowMs;
         }
         while (!descendToExpired(seconds(nowMs))) {
@@ -106,7 +106,7 @@ abstract class ExpiringTree extends HashedTree {
      */
     private boolean descendToExpired(long now) {
         int levels = head.height();
-        leaf = cell(head.root());
+        leaf = head.root();
         for (height = 0; height < levels; height++) {
             int index = Node.children(memory, leaf) - 1;
             while (index >= 0 && earliest(entry(leaf, index)) >= now) {
@@ -117,14 +117,14 @@ abstract class ExpiringTree extends HashedTree {
             }
             nodes[height] = leaf;
             taken[height] = index;
-            leaf = cell(Node.reference(memory, entry(height)));
+            leaf = Node.child(memory, entry(height));
         }
         return true;
     }
 
     /** Visits each leaf that may contain an entry which expires in the second of this time, or earlier. The path does not move. */
     final void forEachExpiringLeaf(long nowMs, LongConsumer visitor) {
-        forEachExpiringLeaf(cell(head.root()), head.height(), seconds(nowMs), visitor);
+        forEachExpiringLeaf(head.root(), head.height(), seconds(nowMs), visitor);
     }
 
     private void forEachExpiringLeaf(long node, int levels, long second, LongConsumer visitor) {
@@ -134,7 +134,7 @@ abstract class ExpiringTree extends HashedTree {
         }
         for (int i = 0; i < Node.children(memory, node); i++) {
             if (earliest(entry(node, i)) <= second) {
-                forEachExpiringLeaf(cell(Node.reference(memory, entry(node, i))), levels - 1, second, visitor);
+                forEachExpiringLeaf(Node.child(memory, entry(node, i)), levels - 1, second, visitor);
             }
         }
     }

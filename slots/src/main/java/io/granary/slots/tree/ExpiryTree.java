@@ -17,13 +17,13 @@ final class ExpiryTree extends ScoreOrder {
 
     /** Selects the tree of the set that {@link #above} shows. */
     void open() {
-        open(above.below, above.head.below(shift));
+        open(above.below, above.head.below());
     }
 
     /** Adds the cell of a member that expires. */
     void add(long cell) {
         if (head.offset() == 0) {
-            above.head.belowReference(reference(create(above.below)));
+            above.head.below(create(above.below));
         }
         insert(cell, (double) MemberCell.expiryMs(memory, cell));
     }
@@ -51,6 +51,6 @@ final class ExpiryTree extends ScoreOrder {
     /** The cell of the member with this number in the order of expiries. */
     long at(long rank) {
         index = (int) seek(rank);
-        return ScoreEntry.cell(memory, shift, entryAt(index));
+        return ScoreEntry.cell(memory, entryAt(index));
     }
 }

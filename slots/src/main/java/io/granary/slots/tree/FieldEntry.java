@@ -1,7 +1,6 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
-
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -14,7 +13,6 @@ public final class FieldEntry {
     public static final long NO_EXPIRY = ValueHead.NO_EXPIRY;
 
     private final MemorySegment memory;
-    private final int shift;
     private final int form;
 
     /** The address of the entry, and its header. */
@@ -25,9 +23,8 @@ public final class FieldEntry {
     /** The end of the entries in this leaf. */
     private long end;
 
-    FieldEntry(MemorySegment memory, int shift, int form) {
+    FieldEntry(MemorySegment memory, int form) {
         this.memory = memory;
-        this.shift = shift;
         this.form = form;
     }
 
@@ -81,7 +78,7 @@ public final class FieldEntry {
     }
 
     private long cell(long place) {
-        return Cell.offset(memory.get(INT, place), shift);
+        return Reference.read(memory, place);
     }
 
     // -- public access

@@ -5,6 +5,7 @@ import static io.granary.slots.memory.Layouts.INT;
 import static io.granary.slots.memory.Layouts.SHORT;
 
 import io.granary.slots.memory.Layouts;
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -13,13 +14,13 @@ import java.lang.foreign.MemorySegment;
  * <pre>
  * {@link #FIELD}       expires 1 bit, tag 7 bits | length of the field 1 | length of the value 1 | expiry 6 | field | value
  * {@link #MEMBER}      expires 1 bit, tag 7 bits | length 1 | expiry 6 | member
- * {@link #REFERENCE}   tag | reference 4 to the cell of a member
+ * {@link #REFERENCE}   tag | reference 5 to the cell of a member
  *
  * cell of a long field, value or member:   flags 1 | - 3 | length 4 | position 4 | bytes
  * </pre>
  *
  * <p>A field or member without an expiry has no room for one. The tag consists of some bits of the hash. Bytes that are too long for a leaf
- * lie in a cell of their own. The length in the entry is then 255, and a reference of 4 bytes replaces the bytes. The position in
+ * lie in a cell of their own. The length in the entry is then 255, and a reference replaces the bytes. The position in
  * such a cell is the position of the field.
  */
 final class FieldLayout {
@@ -40,7 +41,6 @@ final class FieldLayout {
 
     private static final int CELL_LENGTH = 4;
     private static final int CELL_POSITION = 8;
-    private static final int REFERENCE_BYTES = 4;
     private static final int EXPIRY_BYTES = 6;
     private static final int IN_CELL = 255;
     private static final int TAG_MASK = 0xFE;
@@ -83,7 +83,7 @@ final class FieldLayout {
 
     /** The number of bytes that a field or value with this length in its header takes in a leaf. */
     static int bytes(int length) {
-        return length == IN_CELL ? REFERENCE_BYTES : length;
+        return length == IN_CELL ? Reference.BYTES : length;
     }
 
     /** The number of bytes that an entry takes in a leaf. */

@@ -5,6 +5,7 @@ import static io.granary.slots.memory.Layouts.INT;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 import java.util.function.Consumer;
 
@@ -35,7 +36,7 @@ public final class FieldTree extends ExpiringTree {
     /** @param kind {@link TreeKind#SET} or {@link TreeKind#HASH} */
     public FieldTree(NativeMemory memory, TreeKind kind, FieldHash hash) {
         super(memory, kind, hash, kind == TreeKind.HASH ? FieldLayout.FIELD : FieldLayout.MEMBER);
-        this.entry = new FieldEntry(this.memory, shift, form);
+        this.entry = new FieldEntry(this.memory, form);
     }
 
     /** The entry that was found last. */
@@ -60,7 +61,7 @@ public final class FieldTree extends ExpiringTree {
         long field = at + FieldLayout.fieldStart(header, form);
         int length = FieldLayout.fieldLength(header);
         return FieldLayout.isInCell(length)
-                ? FieldLayout.cellPosition(memory, cell(memory.get(INT, field))) & 0xFFFFFFFFL
+                ? FieldLayout.cellPosition(memory, Reference.read(memory, field)) & 0xFFFFFFFFL
                 : position(hash.of(memory, field, length));
     }
 
@@ -94,7 +95,7 @@ public final class FieldTree extends ExpiringTree {
     private boolean isField(long at, int header, MemorySegment field, long offset, int length) {
         long start = at + FieldLayout.fieldStart(header, form);
         if (FieldLayout.isInCell(length)) {
-            long cell = cell(memory.get(INT, start));
+            long cell = Reference.read(memory, start);
             return FieldLayout.cellLength(memory, cell) == length
                     && Layouts.equal(memory, cell + FieldLayout.CELL_HEADER_BYTES, field, offset, length);
         }
@@ -249,7 +250,7 @@ public final class FieldTree extends ExpiringTree {
 
     private void write(long at, MemorySegment bytes, long offset, int length, long cell) {
         if (cell != 0) {
-            memory.set(INT, at, reference(cell));
+            Reference.write(memory, at, cell);
         } else {
             Layouts.copy(bytes, offset, memory, at, length);
         }

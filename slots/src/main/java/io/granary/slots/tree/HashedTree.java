@@ -50,7 +50,7 @@ abstract class HashedTree extends BlockTree {
     /** Moves the path to the leaf where a position belongs. */
     final void descend(long position) {
         MemorySegment m = memory;
-        long cell = cell(head.root());
+        long cell = head.root();
         long from = 0;
         long to = END;
         height = head.height();
@@ -71,7 +71,7 @@ abstract class HashedTree extends BlockTree {
             to = index + 1 < children ? key(m, at + entryBytes) : to;
             nodes[level] = cell;
             taken[level] = index;
-            cell = cell(Node.reference(m, at));
+            cell = Node.child(m, at);
         }
         leaf = cell;
         lower = from;

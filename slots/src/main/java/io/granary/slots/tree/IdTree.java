@@ -56,19 +56,19 @@ public final class IdTree extends BlockTree {
 
     /** Creates the tree for consumer groups, which a stream does not have at first. */
     void createGroups() {
-        head.belowReference(reference(groups.create(below)));
+        head.below(groups.create(below));
     }
 
     @Override
     public void open(CellOwner owner, long of) {
         super.open(owner, of);
-        groups.open(below, head.below(shift));
+        groups.open(below, head.below());
     }
 
     /** Gives access to the value as it was at the cut of a snapshot. */
     void open(CutNote note) {
         head.at(note.head().offset());
-        groups.head.at(head.below(shift) == 0 ? 0 : note.below().offset());
+        groups.head.at(head.below() == 0 ? 0 : note.below().offset());
     }
 
     @Override
@@ -129,7 +129,7 @@ public final class IdTree extends BlockTree {
     /** Finds the leaf with the greatest master ID that is not greater than an ID. If there is none, finds the first leaf. */
     public void seek(long ms, long sequence) {
         height = head.height();
-        leaf = cell(head.root());
+        leaf = head.root();
         for (int level = 0; level < height; level++) {
             int low = 0;
             int high = Node.children(memory, leaf) - 1;
@@ -143,7 +143,7 @@ public final class IdTree extends BlockTree {
             }
             nodes[level] = leaf;
             taken[level] = low;
-            leaf = cell(Node.reference(memory, entry(level)));
+            leaf = Node.child(memory, entry(level));
         }
         // The key of a leaf may be lower than its master ID, because leaves before it were removed.
         if (hasLeaf() && compare(leaf + LEAF_HEADER_BYTES, ms, sequence) > 0) {
@@ -164,11 +164,11 @@ public final class IdTree extends BlockTree {
     /** Finds the last leaf. */
     public void seekLast() {
         height = head.height();
-        leaf = cell(head.root());
+        leaf = head.root();
         for (int level = 0; level < height; level++) {
             nodes[level] = leaf;
             taken[level] = Node.children(memory, leaf) - 1;
-            leaf = cell(Node.reference(memory, entry(level)));
+            leaf = Node.child(memory, entry(level));
         }
     }
 

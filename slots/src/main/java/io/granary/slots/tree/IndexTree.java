@@ -119,7 +119,7 @@ public final class IndexTree extends BlockTree {
 
     private void descend(long index) {
         height = head.height();
-        leaf = cell(head.root());
+        leaf = head.root();
         for (int level = 0; level < height; level++) {
             int low = 0;
             int high = Node.children(memory, leaf) - 1;
@@ -133,7 +133,7 @@ public final class IndexTree extends BlockTree {
             }
             nodes[level] = leaf;
             taken[level] = low;
-            leaf = cell(Node.reference(memory, entry(level)));
+            leaf = Node.child(memory, entry(level));
         }
     }
 

@@ -142,7 +142,7 @@ public final class KeyedTree extends BlockTree {
 
     private void descend(int first, int second, long ms, long sequence) {
         height = head.height();
-        leaf = cell(head.root());
+        leaf = head.root();
         for (int level = 0; level < height; level++) {
             int low = 0;
             int high = Node.children(memory, leaf) - 1;
@@ -156,7 +156,7 @@ public final class KeyedTree extends BlockTree {
             }
             nodes[level] = leaf;
             taken[level] = low;
-            leaf = cell(Node.reference(memory, entry(level)));
+            leaf = Node.child(memory, entry(level));
         }
     }
 
@@ -273,7 +273,7 @@ public final class KeyedTree extends BlockTree {
             left++;
         }
         long entry = splitAt(from, elements - left);
-        long moved = cell(Node.reference(memory, entry)) + LEAF_HEADER_BYTES;
+        long moved = Node.child(memory, entry) + LEAF_HEADER_BYTES;
         int sizes = KeyedEntry.sizes(memory, moved);
         memory.set(INT, entry + Node.KEY, KeyedEntry.first(memory, moved, sizes));
         memory.set(INT, entry + Node.KEY + SECOND, KeyedEntry.second(memory, moved, sizes));

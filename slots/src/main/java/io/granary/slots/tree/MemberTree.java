@@ -1,9 +1,9 @@
 package io.granary.slots.tree;
 
 import static io.granary.slots.memory.Layouts.BYTE;
-import static io.granary.slots.memory.Layouts.INT;
 
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -13,9 +13,9 @@ import java.lang.foreign.MemorySegment;
 final class MemberTree extends HashedTree {
 
     /** The most bytes of a leaf. Leaves are smaller than in other trees, because a search reads half of a leaf. */
-    private static final int MEMBER_LEAF_BYTES_MAX = 320;
+    private static final int MEMBER_LEAF_BYTES_MAX = 384;
 
-    private static final int ENTRY_BYTES = FieldLayout.REFERENCE + Integer.BYTES;
+    private static final int ENTRY_BYTES = FieldLayout.REFERENCE + Reference.BYTES;
     private static final int TAG_MASK = 0xFE;
 
     /** The entry that was found or added last. */
@@ -32,7 +32,7 @@ final class MemberTree extends HashedTree {
     }
 
     private long cellAt(long entry) {
-        return cell(memory.get(INT, entry + FieldLayout.REFERENCE));
+        return Reference.read(memory, entry + FieldLayout.REFERENCE);
     }
 
     /** The cell of a member, or 0. */
@@ -57,14 +57,14 @@ final class MemberTree extends HashedTree {
         }
         long entry = splice(leafEnd(), 0, ENTRY_BYTES);
         memory.set(BYTE, entry, (byte) (hashed & TAG_MASK));
-        memory.set(INT, entry + FieldLayout.REFERENCE, reference(cell));
+        Reference.write(memory, entry + FieldLayout.REFERENCE, cell);
         addElements(1);
         found = entry;
     }
 
     /** Replaces the cell of the member that was found last. */
     void replace(long cell) {
-        memory.set(INT, found + FieldLayout.REFERENCE, reference(cell));
+        Reference.write(memory, found + FieldLayout.REFERENCE, cell);
     }
 
     /** Removes the member that was found or added last. */

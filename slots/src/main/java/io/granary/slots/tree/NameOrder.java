@@ -86,7 +86,7 @@ public final class NameOrder extends BlockTree {
 
     private boolean seekName(MemorySegment name, long offset, int length) {
         height = head.height();
-        leaf = cell(head.root());
+        leaf = head.root();
         for (int level = 0; level < height; level++) {
             int low = 0;
             int high = Node.children(memory, leaf) - 1;
@@ -100,16 +100,16 @@ public final class NameOrder extends BlockTree {
             }
             nodes[level] = leaf;
             taken[level] = low;
-            leaf = cell(Node.reference(memory, entry(level)));
+            leaf = Node.child(memory, entry(level));
         }
         return seekInLeaf(name, offset, length);
     }
 
     /** The first number below an entry of an inner node, with {@code levels} inner nodes between the entry and the leaf. */
     private int first(long entry, int levels) {
-        long cell = cell(Node.reference(memory, entry));
+        long cell = Node.child(memory, entry);
         for (int i = 0; i < levels; i++) {
-            cell = cell(Node.reference(memory, entry(cell, 0)));
+            cell = Node.child(memory, entry(cell, 0));
         }
         return memory.get(INT, cell + LEAF_HEADER_BYTES);
     }

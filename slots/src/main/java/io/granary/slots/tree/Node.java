@@ -3,6 +3,7 @@ package io.granary.slots.tree;
 import static io.granary.slots.memory.Layouts.INT;
 import static io.granary.slots.memory.Layouts.SHORT;
 
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -11,7 +12,7 @@ import java.lang.foreign.MemorySegment;
  * <pre>
  * flags 1 | - 1 | number of children 2 | - 4 | an entry for each child, in order
  *
- * entry: reference 4 | number of elements below 4 | lowest key | summary of what is below
+ * entry: reference 5 | number of elements below 4 | lowest key | summary of what is below
  * </pre>
  *
  * <p>The key of an entry is a lower bound for the keys below its child, and an upper bound for the keys below the previous child.
@@ -23,9 +24,9 @@ final class Node {
     static final int HEADER_BYTES = 8;
 
     /** Where the number of elements and the key begin within an entry. */
-    static final int ELEMENTS = 4;
+    static final int ELEMENTS = Reference.BYTES;
 
-    static final int KEY = 8;
+    static final int KEY = ELEMENTS + Integer.BYTES;
 
     private static final int CHILDREN = 2;
 
@@ -43,8 +44,8 @@ final class Node {
         return node + HEADER_BYTES + (long) index * entryBytes;
     }
 
-    static int reference(MemorySegment memory, long entry) {
-        return memory.get(INT, entry);
+    static long child(MemorySegment memory, long entry) {
+        return Reference.read(memory, entry);
     }
 
     static long elements(MemorySegment memory, long entry) {

@@ -1,8 +1,8 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
 import static io.granary.slots.memory.Layouts.LONG;
 
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -11,8 +11,8 @@ import java.lang.foreign.MemorySegment;
  */
 public final class ScoreEntry {
 
-    /** The size of an entry in a leaf: 8 bytes for the score and 4 for the reference to the member's cell. */
-    static final int BYTES = 12;
+    /** The size of an entry in a leaf: the score, and the reference to the member's cell. */
+    static final int BYTES = Double.BYTES + Reference.BYTES;
 
     private static final int REFERENCE = 8;
 
@@ -28,15 +28,15 @@ public final class ScoreEntry {
         return Double.longBitsToDouble(memory.get(LONG, entry));
     }
 
-    static long cell(MemorySegment memory, int shift, long entry) {
-        return Cell.offset(memory.get(INT, entry + REFERENCE), shift);
+    static long cell(MemorySegment memory, long entry) {
+        return Reference.read(memory, entry + REFERENCE);
     }
 
-    static void cell(MemorySegment memory, long entry, int cell) {
-        memory.set(INT, entry + REFERENCE, cell);
+    static void cell(MemorySegment memory, long entry, long cell) {
+        Reference.write(memory, entry + REFERENCE, cell);
     }
 
-    static void write(MemorySegment memory, long entry, double score, int cell) {
+    static void write(MemorySegment memory, long entry, double score, long cell) {
         memory.set(LONG, entry, Double.doubleToRawLongBits(score));
         cell(memory, entry, cell);
     }

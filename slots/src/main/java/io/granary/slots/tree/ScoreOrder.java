@@ -69,10 +69,10 @@ abstract class ScoreOrder extends CountedScores {
     /** Finds the first entry with at least this score, or with a higher one if {@code higher}. */
     final void seekScore(double score, boolean higher) {
         height = head.height();
-        leaf = cell(head.root());
+        leaf = head.root();
         for (int level = 0; level < height; level++) {
             take(level, leaf, Math.max(0, keysBelow(leaf, score, higher) - 1));
-            leaf = cell(Node.reference(memory, entry(level)));
+            leaf = Node.child(memory, entry(level));
         }
         index = scoresBelow(score, higher);
     }
@@ -101,10 +101,10 @@ abstract class ScoreOrder extends CountedScores {
 
     private void descend(double score, MemorySegment member, long offset, int length) {
         height = head.height();
-        leaf = cell(head.root());
+        leaf = head.root();
         for (int level = 0; level < height; level++) {
             take(level, leaf, child(level, leaf, score, member, offset, length));
-            leaf = cell(Node.reference(memory, entry(level)));
+            leaf = Node.child(memory, entry(level));
         }
         touchLeaf();
     }
@@ -152,9 +152,9 @@ abstract class ScoreOrder extends CountedScores {
 
     /** The first entry below a child of a node. */
     private long firstEntry(int level, long node, int child) {
-        long cell = cell(Node.reference(memory, entry(node, child)));
+        long cell = Node.child(memory, entry(node, child));
         for (int i = level + 1; i < height; i++) {
-            cell = cell(Node.reference(memory, entry(cell, 0)));
+            cell = Node.child(memory, entry(cell, 0));
         }
         return cell + LEAF_HEADER_BYTES;
     }
@@ -162,7 +162,7 @@ abstract class ScoreOrder extends CountedScores {
     private int compare(long entry, double score, MemorySegment member, long offset, int length) {
         double at = ScoreEntry.score(memory, entry);
         return at < score ? -1 : at > score ? 1
-                : MemberCell.compare(memory, ScoreEntry.cell(memory, shift, entry), member, offset, length);
+                : MemberCell.compare(memory, ScoreEntry.cell(memory, entry), member, offset, length);
     }
 
     @Override
@@ -175,7 +175,7 @@ abstract class ScoreOrder extends CountedScores {
         descend(score, memory, MemberCell.offset(memory, cell), MemberCell.length(memory, cell));
         int count = leafCount();
         for (index = scoresBelow(score, false); index < count; index++) {
-            if (ScoreEntry.cell(memory, shift, entryAt(index)) == cell) {
+            if (ScoreEntry.cell(memory, entryAt(index)) == cell) {
                 return;
             }
         }
@@ -190,7 +190,7 @@ abstract class ScoreOrder extends CountedScores {
         if (used(memory, leaf) + ScoreEntry.BYTES > leafBytesMax) {
             split();
         }
-        ScoreEntry.write(memory, splice(entryAt(index), 0, ScoreEntry.BYTES), score, reference(cell));
+        ScoreEntry.write(memory, splice(entryAt(index), 0, ScoreEntry.BYTES), score, cell);
         addElements(1);
         scoresChanged(different(index));
     }
@@ -215,7 +215,7 @@ abstract class ScoreOrder extends CountedScores {
             MemorySegment.copy(memory, entryAt(gap), memory, entryAt(gap + 1), entryAt(index) - entryAt(gap));
         }
         index = gap > index ? gap - 1 : gap;
-        ScoreEntry.write(memory, entryAt(index), score, reference(cell));
+        ScoreEntry.write(memory, entryAt(index), score, cell);
         scoresChanged(different(index) - before);
         return true;
     }
@@ -227,7 +227,7 @@ abstract class ScoreOrder extends CountedScores {
         double first = ScoreEntry.score(memory, entryAt(kept));
         long right = splitAt(entryAt(kept), count - kept);
         writeKey(right, first);
-        summarizeLeaf(right, cell(Node.reference(memory, right)));
+        summarizeLeaf(right, Node.child(memory, right));
         summarizeLeaf(entry(height - 1), leaf);
         if (index > kept) {
             stepRight();

@@ -39,7 +39,7 @@ public final class ScoreTree extends ScoreOrder {
     @Override
     public void open(CellOwner owner, long of) {
         super.open(owner, of);
-        members.open(below, head.below(shift));
+        members.open(below, head.below());
     }
 
     /** The member that was found last. */
@@ -87,7 +87,7 @@ public final class ScoreTree extends ScoreOrder {
         seek(0);
         seekMember(ScoreEntry.score(memory, entryAt(0)), member, offset, length);
         boolean equal = index < leafCount()
-                && MemberCell.equal(memory, ScoreEntry.cell(memory, shift, entryAt(index)), member, offset, length);
+                && MemberCell.equal(memory, ScoreEntry.cell(memory, entryAt(index)), member, offset, length);
         return elementsBefore() + index + (equal && orEqual ? 1 : 0);
     }
 
@@ -101,7 +101,7 @@ public final class ScoreTree extends ScoreOrder {
 
     private void show() {
         long at = entryAt(index);
-        entry.show(ScoreEntry.cell(memory, shift, at), ScoreEntry.score(memory, at));
+        entry.show(ScoreEntry.cell(memory, at), ScoreEntry.score(memory, at));
     }
 
     /** Moves to the next member; returns false after the last one. The value must not have changed since {@link #at}. */
@@ -151,7 +151,7 @@ public final class ScoreTree extends ScoreOrder {
     public void readLeaf(long of, Consumer<ScoreEntry> visitor) {
         long end = of + used(memory, of);
         for (long at = of + LEAF_HEADER_BYTES; at < end; at += ScoreEntry.BYTES) {
-            entry.show(ScoreEntry.cell(memory, shift, at), ScoreEntry.score(memory, at));
+            entry.show(ScoreEntry.cell(memory, at), ScoreEntry.score(memory, at));
             visitor.accept(entry);
         }
     }
@@ -208,7 +208,7 @@ public final class ScoreTree extends ScoreOrder {
     @Override
     void leafWasCopied() {
         for (int i = 0; i < leafCount(); i++) {
-            long cell = ScoreEntry.cell(memory, shift, entryAt(i));
+            long cell = ScoreEntry.cell(memory, entryAt(i));
             int length = MemberCell.length(memory, cell);
             long offset = MemberCell.offset(memory, cell);
             long hashed = hash.of(memory, offset, length);
@@ -275,7 +275,7 @@ public final class ScoreTree extends ScoreOrder {
         long moved = evacuation.move(cell);
         members.replace(moved);
         if (expiring != 0) {
-            ScoreEntry.cell(memory, expiring, reference(moved));
+            ScoreEntry.cell(memory, expiring, moved);
         }
         return moved;
     }
@@ -321,7 +321,7 @@ public final class ScoreTree extends ScoreOrder {
             release(cell);
             throw e;
         }
-        ScoreEntry.cell(memory, entryAt(index), reference(cell));
+        ScoreEntry.cell(memory, entryAt(index), cell);
         members.replace(cell);
         forgetExpiry(old);
         if (expires) {

@@ -1,9 +1,8 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
-
 import io.granary.slots.memory.Evacuation;
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
@@ -19,7 +18,6 @@ public final class TreeEvacuation {
 
     private final Evacuation evacuation;
     private final MemorySegment memory;
-    private final int shift;
     private final ValueHead head;
     private final ScoreTree scores;
     private final CellList places = new CellList();
@@ -32,7 +30,6 @@ public final class TreeEvacuation {
     public TreeEvacuation(Evacuation evacuation, NativeMemory memory, FieldHash hash) {
         this.evacuation = evacuation;
         this.memory = memory.segment();
-        shift = memory.referenceShift();
         head = new ValueHead(this.memory);
         scores = new ScoreTree(memory, hash);
     }
@@ -62,7 +59,7 @@ public final class TreeEvacuation {
                 }
                 completeTrees++;
             }
-            tree = kind.hasTreeBelow() ? follow(head.specific()) : 0;
+            tree = kind.hasTreeBelow() ? follow(tree + ValueHead.BELOW) : 0;
         }
         return true;
     }
@@ -96,7 +93,7 @@ public final class TreeEvacuation {
             boolean isLeavingMember = kind == TreeKind.SORTED_SET && evacuation.isLeaving(cell);
             long moved = isLeavingMember ? scores.moveMember(cell, evacuation) : evacuation.move(cell);
             if (moved != cell) {
-                memory.set(INT, places.get(i), Cell.reference(moved, shift));
+                Reference.write(memory, places.get(i), moved);
                 if (evacuation.mustPause()) {
                     return false;
                 }
@@ -110,12 +107,12 @@ public final class TreeEvacuation {
         long cell = cellAt(place);
         long moved = evacuation.move(cell);
         if (moved != cell) {
-            memory.set(INT, place, Cell.reference(moved, shift));
+            Reference.write(memory, place, moved);
         }
         return moved;
     }
 
     private long cellAt(long place) {
-        return Cell.offset(memory.get(INT, place), shift);
+        return Reference.read(memory, place);
     }
 }

@@ -85,7 +85,7 @@ public enum TreeKind {
         return this == SORTED_SET;
     }
 
-    /** Whether the first kind-specific bytes of the head refer to the head of another tree. */
+    /** Whether the head refers to the head of another tree. */
     boolean hasTreeBelow() {
         return this == SORTED_SET || this == MEMBERS || this == STREAM || this == ELEMENTS;
     }

@@ -4,6 +4,7 @@ import static io.granary.slots.memory.Layouts.INT;
 
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 
 /** The inner nodes of a tree. This class splits them when leaves are added, and joins them when leaves are removed. */
@@ -38,7 +39,7 @@ abstract class TreeNodes extends TreePath {
         long root = allocate(Node.BYTES);
         long entry = entry(root, 0);
         Node.children(memory, root, 1);
-        memory.set(INT, entry, head.root());
+        Reference.write(memory, entry, head.root());
         Node.elements(memory, entry, head.elements());
         if (height == 0) {
             writeLowestKey(entry);
@@ -52,7 +53,7 @@ abstract class TreeNodes extends TreePath {
         nodes[0] = root;
         taken[0] = 0;
         height++;
-        head.root(reference(root));
+        head.root(root);
         head.height(height);
     }
 
@@ -118,7 +119,7 @@ abstract class TreeNodes extends TreePath {
         long entry = before + entryBytes;
         MemorySegment.copy(memory, entry, memory, entry + entryBytes, entry(node, children) - entry);
         Node.children(memory, node, children + 1);
-        memory.set(INT, entry, reference(cell));
+        Reference.write(memory, entry, cell);
         Node.elements(memory, entry, elements);
         Node.elements(memory, before, Node.elements(memory, before) - elements);
         return entry;
@@ -141,7 +142,7 @@ abstract class TreeNodes extends TreePath {
         long end = entry(nodes[height - 1], children);
         MemorySegment.copy(memory, entry, memory, entry + entryBytes, end - entry);
         Node.children(memory, nodes[height - 1], children + 1);
-        memory.set(INT, entry, reference(added));
+        Reference.write(memory, entry, added);
         Node.elements(memory, entry, 0);
         leaf = added;
     }
@@ -149,13 +150,13 @@ abstract class TreeNodes extends TreePath {
     /** Moves the path to the next leaf, which must be in the same node. */
     final void stepRight() {
         taken[height - 1]++;
-        leaf = cell(Node.reference(memory, entry(height - 1)));
+        leaf = Node.child(memory, entry(height - 1));
     }
 
     /** Moves the path to the previous leaf, which must be in the same node. */
     final void stepLeft() {
         taken[height - 1]--;
-        leaf = cell(Node.reference(memory, entry(height - 1)));
+        leaf = Node.child(memory, entry(height - 1));
     }
 
     /** Writes the summaries of all inner nodes on the path anew. The path must be owned. */
@@ -193,7 +194,7 @@ abstract class TreeNodes extends TreePath {
     final void removeJoinedLeaf() {
         int level = height - 1;
         long entry = entry(level);
-        release(cell(Node.reference(memory, entry + entryBytes)));
+        release(Node.child(memory, entry + entryBytes));
         Node.elements(memory, entry, Node.elements(memory, entry) + Node.elements(memory, entry + entryBytes));
         remove(level, taken[level] + 1);
         head.leaves(head.leaves() - 1);
@@ -235,8 +236,8 @@ abstract class TreeNodes extends TreePath {
             return false;
         }
         long entry = entry(nodes[level - 1], index);
-        long left = cell(Node.reference(memory, entry));
-        long right = cell(Node.reference(memory, entry + entryBytes));
+        long left = Node.child(memory, entry);
+        long right = Node.child(memory, entry + entryBytes);
         int leftChildren = Node.children(memory, left);
         int rightChildren = Node.children(memory, right);
         if (leftChildren + rightChildren > childrenMax * 3 / 4) {
@@ -251,7 +252,7 @@ abstract class TreeNodes extends TreePath {
             long moved = entry(kept, leftChildren);
             MemorySegment.copy(memory, entry(kept, 0), memory, moved, end - entry(kept, 0));
             MemorySegment.copy(memory, entry(left, 0), memory, entry(kept, 0), moved - entry(kept, 0));
-            memory.set(INT, entry, reference(kept));
+            Reference.write(memory, entry, kept);
         }
         Node.children(memory, kept, leftChildren + rightChildren);
         Node.elements(memory, entry, Node.elements(memory, entry) + Node.elements(memory, entry + entryBytes));
@@ -263,12 +264,12 @@ abstract class TreeNodes extends TreePath {
 
     /** Removes roots with a single child. This child need not be a node of the path. */
     private void removeLonelyRoots() {
-        long root = cell(head.root());
+        long root = head.root();
         while (head.height() > 0 && Node.children(memory, root) == 1) {
-            head.root(Node.reference(memory, entry(root, 0)));
+            head.root(Node.child(memory, entry(root, 0)));
             head.height(head.height() - 1);
             release(root);
-            root = cell(head.root());
+            root = head.root();
         }
     }
 

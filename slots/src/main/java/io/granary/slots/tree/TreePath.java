@@ -1,10 +1,9 @@
 package io.granary.slots.tree;
 
-import static io.granary.slots.memory.Layouts.INT;
-
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.MemoryExhaustedException;
 import io.granary.slots.memory.NativeMemory;
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -24,7 +23,6 @@ abstract class TreePath {
     static final int HEIGHT_MAX = 16;
 
     final MemorySegment memory;
-    final int shift;
 
     final TreeKind kind;
     final int entryBytes;
@@ -70,7 +68,6 @@ abstract class TreePath {
 
     TreePath(NativeMemory memory, TreeKind kind) {
         this.memory = memory.segment();
-        this.shift = memory.referenceShift();
         this.kind = kind;
         this.entryBytes = kind.entryBytes;
         this.head = new ValueHead(this.memory);
@@ -108,7 +105,7 @@ abstract class TreePath {
         }
         count(heap.rounded(ValueHead.BYTES));
         head.kind(kind.code);
-        head.root(reference(leaf));
+        head.root(leaf);
         head.leaves(1);
         height = 0;
         return made;
@@ -125,14 +122,6 @@ abstract class TreePath {
     }
 
     // -- cells
-
-    final long cell(int reference) {
-        return Cell.offset(reference, shift);
-    }
-
-    final int reference(long cell) {
-        return Cell.reference(cell, shift);
-    }
 
     private void count(long bytes) {
         head.bytes(head.bytes() + bytes);
@@ -199,7 +188,7 @@ abstract class TreePath {
     final long seek(long rank) {
         height = head.height();
         long left = rank;
-        long cell = cell(head.root());
+        long cell = head.root();
         for (int level = 0; level < height; level++) {
             int index = 0;
             long entry = entry(cell, 0);
@@ -210,7 +199,7 @@ abstract class TreePath {
             }
             nodes[level] = cell;
             taken[level] = index;
-            cell = cell(Node.reference(memory, entry));
+            cell = Node.child(memory, entry);
         }
         leaf = cell;
         return left;
@@ -219,11 +208,11 @@ abstract class TreePath {
     /** Moves the path to the last leaf. */
     final void seekLastLeaf() {
         height = head.height();
-        long cell = cell(head.root());
+        long cell = head.root();
         for (int level = 0; level < height; level++) {
             nodes[level] = cell;
             taken[level] = Node.children(memory, cell) - 1;
-            cell = cell(Node.reference(memory, entry(level)));
+            cell = Node.child(memory, entry(level));
         }
         leaf = cell;
     }
@@ -239,10 +228,10 @@ abstract class TreePath {
         }
         taken[level]++;
         for (; level < height - 1; level++) {
-            nodes[level + 1] = cell(Node.reference(memory, entry(level)));
+            nodes[level + 1] = Node.child(memory, entry(level));
             taken[level + 1] = 0;
         }
-        leaf = cell(Node.reference(memory, entry(level)));
+        leaf = Node.child(memory, entry(level));
         return true;
     }
 
@@ -257,10 +246,10 @@ abstract class TreePath {
         }
         taken[level]--;
         for (; level < height - 1; level++) {
-            nodes[level + 1] = cell(Node.reference(memory, entry(level)));
+            nodes[level + 1] = Node.child(memory, entry(level));
             taken[level + 1] = children(level + 1) - 1;
         }
-        leaf = cell(Node.reference(memory, entry(level)));
+        leaf = Node.child(memory, entry(level));
         return true;
     }
 
@@ -290,14 +279,14 @@ abstract class TreePath {
         int bytes = children(level) * entryBytes;
         Node.children(memory, copy, children(level));
         MemorySegment.copy(memory, node + Node.HEADER_BYTES, memory, copy + Node.HEADER_BYTES, bytes);
-        memory.set(INT, link(level), reference(copy));
+        Reference.write(memory, link(level), copy);
         nodes[level] = copy;
         release(node);
     }
 
     /** Replaces the current leaf with another cell, and releases the old one. The path must be owned. */
     final void replaceLeaf(long cell) {
-        memory.set(INT, link(height), reference(cell));
+        Reference.write(memory, link(height), cell);
         release(leaf);
         leaf = cell;
     }

@@ -18,13 +18,11 @@ public final class TreeRemoval {
     private static final int BYTES_PER_CELL = 256;
 
     private final MemorySegment memory;
-    private final int shift;
     private final ValueHead head;
     private final CellList cells = new CellList();
 
     public TreeRemoval(NativeMemory memory) {
         this.memory = memory.segment();
-        this.shift = memory.referenceShift();
         this.head = new ValueHead(this.memory);
     }
 
@@ -37,16 +35,16 @@ public final class TreeRemoval {
     public boolean step(Heap heap, long removed) {
         head.at(removed);
         TreeKind kind = TreeKind.of(head.kind());
-        long below = kind.hasTreeBelow() ? head.below(shift) : 0;
+        long below = kind.hasTreeBelow() ? head.below() : 0;
         if (below != 0) {
             if (!step(heap, below)) {
-                head.at(removed).belowReference(0);
+                head.at(removed).below(0);
             }
             return true;
         }
         int height = head.height();
         long parent = 0;
-        long node = Cell.offset(head.root(), shift);
+        long node = head.root();
         int level = 0;
         for (; level < height - 1 && Node.children(memory, node) > 0; level++) {
             parent = node;
@@ -74,7 +72,7 @@ public final class TreeRemoval {
 
     private long lastChild(long node, TreeKind kind) {
         long entry = Node.entry(node, Node.children(memory, node) - 1, kind.entryBytes);
-        return Cell.offset(Node.reference(memory, entry), shift);
+        return Node.child(memory, entry);
     }
 
     private void dropLastChild(long node) {
@@ -84,7 +82,7 @@ public final class TreeRemoval {
     /** Frees a leaf. Returns the cost as a number of cells. */
     private int freeLeaf(Heap heap, long leaf, TreeKind kind) {
         kind.references.addTo(cells, memory, leaf);
-        cells.resolve(0, memory, shift);
+        cells.resolve(0, memory);
         for (int i = 0; i < cells.size(); i++) {
             heap.free(cells.get(i));
         }

@@ -20,7 +20,6 @@ public final class TreeWalk {
     private static final int CELL_COST_BYTES = 32;
 
     private final MemorySegment memory;
-    private final int shift;
     private final ValueHead head;
     private final CutNotes notes;
     private final CutNote note;
@@ -43,7 +42,6 @@ public final class TreeWalk {
 
     public TreeWalk(NativeMemory memory, CutNotes notes) {
         this.memory = memory.segment();
-        this.shift = memory.referenceShift();
         this.head = new ValueHead(this.memory);
         this.notes = notes;
         this.note = new CutNote(this.memory);
@@ -69,7 +67,7 @@ public final class TreeWalk {
         head.at(itsHead);
         kind = TreeKind.of(atTheCut.kind());
         height = atTheCut.height();
-        root = Cell.offset(atTheCut.root(), shift);
+        root = atTheCut.root();
         elements = atTheCut.elements();
         more = true;
         enter(0, root);
@@ -90,7 +88,7 @@ public final class TreeWalk {
     }
 
     private long child(int level) {
-        return Cell.offset(Node.reference(memory, entry(level)), shift);
+        return Node.child(memory, entry(level));
     }
 
     /** Whether the next leaves belong to the tree below the value. */
@@ -106,7 +104,7 @@ public final class TreeWalk {
             visitor.visit(leaf, height == 0 ? elements : Node.elements(memory, entry(height - 1)));
             int cells = read.size();
             kind.references.addTo(read, memory, leaf);
-            read.resolve(cells, memory, shift);
+            read.resolve(cells, memory);
             read.add(leaf);
             left -= BlockTree.used(memory, leaf) + (long) (read.size() - cells) * CELL_COST_BYTES;
             advance();
@@ -139,9 +137,9 @@ public final class TreeWalk {
             }
         }
         read.shortenTo(left);
-        if (!more && !below && kind.isTreeBelowRead() && note.head().below(shift) != 0) {
+        if (!more && !below && kind.isTreeBelowRead() && note.head().below() != 0) {
             below = true;
-            enter(note.below(), note.head().below(shift));
+            enter(note.below(), note.head().below());
         }
         return more;
     }

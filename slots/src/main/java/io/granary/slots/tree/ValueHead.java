@@ -4,6 +4,7 @@ import static io.granary.slots.memory.Layouts.BYTE;
 import static io.granary.slots.memory.Layouts.INT;
 import static io.granary.slots.memory.Layouts.LONG;
 
+import io.granary.slots.memory.Reference;
 import java.lang.foreign.MemorySegment;
 
 /**
@@ -11,8 +12,8 @@ import java.lang.foreign.MemorySegment;
  * to one head after another.
  *
  * <pre>
- * root 4 | height 1 | state 1 | kind 1 | group 1 | elements 8 | leaves 4 | expiring 4 | bytes 8 | earliest expiry 8
- *        | specific to the kind 24
+ * root 5 | height 1 | state 1 | kind 1 | elements 8 | leaves 4 | expiring 4 | bytes 8 | earliest expiry 8
+ *        | head of the tree below 5 | group 1 | - 2 | specific to the kind 16
  * </pre>
  */
 public final class ValueHead {
@@ -25,16 +26,19 @@ public final class ValueHead {
     /** The reference to the root is at the beginning, as in the entry of an inner node. */
     static final int ROOT = 0;
 
-    private static final int HEIGHT = 4;
-    private static final int STATE = 5;
-    private static final int KIND = 6;
-    private static final int GROUP = 7;
+    /** Where the reference to the head of the tree below is. */
+    static final int BELOW = 40;
+
+    private static final int HEIGHT = 5;
+    private static final int STATE = 6;
+    private static final int KIND = 7;
     private static final int ELEMENTS = 8;
     private static final int LEAVES = 16;
     private static final int EXPIRING = 20;
     private static final int SIZE = 24;
     private static final int EARLIEST_EXPIRY = 32;
-    private static final int SPECIFIC = 40;
+    private static final int GROUP = 45;
+    private static final int SPECIFIC = 48;
 
     private static final int NUMBERS = 3;
 
@@ -67,12 +71,12 @@ public final class ValueHead {
         earliestExpiryMs(NO_EXPIRY);
     }
 
-    int root() {
-        return memory.get(INT, offset);
+    long root() {
+        return Reference.read(memory, offset + ROOT);
     }
 
-    void root(int reference) {
-        memory.set(INT, offset, reference);
+    void root(long cell) {
+        Reference.write(memory, offset + ROOT, cell);
     }
 
     /** The number of inner nodes between the head and each leaf. */
@@ -153,17 +157,12 @@ public final class ValueHead {
     }
 
     /** The head of the tree below the value; 0 if there is none. */
-    long below(int shift) {
-        return Cell.offset(memory.get(INT, specific()), shift);
+    long below() {
+        return Reference.read(memory, offset + BELOW);
     }
 
-    void belowReference(int reference) {
-        memory.set(INT, specific(), reference);
-    }
-
-    /** The address of the bytes that depend on the kind. */
-    long specific() {
-        return offset + SPECIFIC;
+    void below(long head) {
+        Reference.write(memory, offset + BELOW, head);
     }
 
     /** The address of a removed value's reference to the next removed value. */
@@ -192,7 +191,7 @@ public final class ValueHead {
     }
 
     private long numberOffset(int index) {
-        return offset + (index == NUMBERS - 1 ? EARLIEST_EXPIRY : SPECIFIC + Long.BYTES + (long) index * Long.BYTES);
+        return offset + (index == NUMBERS - 1 ? EARLIEST_EXPIRY : SPECIFIC + (long) index * Long.BYTES);
     }
 
     // -- snapshots

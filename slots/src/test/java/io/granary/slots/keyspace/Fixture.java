@@ -23,8 +23,11 @@ final class Fixture implements AutoCloseable {
     }
 
     Fixture(boolean clustered, int databases) {
+        this(clustered, databases, NativeMemory.reserve(1L << 30, MemoryOptions.TEST));
+    }
+
+    Fixture(boolean clustered, int databases, NativeMemory memory) {
         this.clustered = clustered;
-        NativeMemory memory = NativeMemory.reserve(1L << 30, MemoryOptions.TEST);
         this.keyspace = new Keyspace(memory, new KeyHash(11, 22), databases, clustered, 64);
     }
 

@@ -171,17 +171,4 @@ class HeapTest {
         heap.free(heap.allocate(300L << 20));
         assertThat(heap.usedBytes()).isZero();
     }
-
-    @Test
-    void aLargeRegionCountsReferencesInLargerUnits() {
-        assertThat(memory.referenceShift()).isEqualTo(3);
-        try (NativeMemory large = NativeMemory.reserve(100L << 30, MemoryOptions.TEST)) {
-            int shift = large.referenceShift();
-            assertThat(large.size()).isLessThanOrEqualTo(1L << 32 + shift);
-            Heap heap = new Heap(large);
-            for (long bytes : new long[] {1, 88, 300, 5000, 70_000}) {
-                assertThat(heap.allocate(bytes) & (1L << shift) - 1).isZero();
-            }
-        }
-    }
 }

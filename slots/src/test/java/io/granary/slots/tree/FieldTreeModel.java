@@ -31,7 +31,7 @@ final class FieldTreeModel extends TreeModel {
         this.values = kind == TreeKind.HASH;
         this.names = names;
         this.tree = new FieldTree(slot.memory, kind, hash);
-        this.read = new FieldEntry(slot.memory.segment(), slot.memory.referenceShift(), values ? 3 : 2);
+        this.read = new FieldEntry(slot.memory.segment(), values ? 3 : 2);
         this.head = tree.create(slot);
     }
 

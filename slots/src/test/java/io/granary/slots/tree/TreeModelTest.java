@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.granary.slots.memory.Heap;
 import io.granary.slots.memory.Layouts;
 import io.granary.slots.memory.MemoryExhaustedException;
+import io.granary.slots.memory.NativeMemory;
 import io.granary.slots.tier.Seeds;
 import io.granary.slots.tier.Tier;
 import java.util.Random;
@@ -150,7 +151,9 @@ class TreeModelTest {
     void aTreeIsWhatThePlainCollectionIsAlsoInSnapshots(Structure structure) {
         for (long seed : Seeds.of(1, 10)) {
             Random random = new Random(seed);
-            try (TestSlot slot = new TestSlot(256 << 20)) {
+            try (TestSlot slot = new TestSlot(NativeMemory.BYTES_MAX)) {
+                // untouched memory, so that the references need all their bytes
+                new Heap(slot.memory).allocate(slot.memory.size() / 4 * 3);
                 TreeModel model = structure.maker.make(slot, random);
                 RemovedTrees removed = new RemovedTrees(slot.heap());
                 Snapshot snapshot = new Snapshot(model, removed);
