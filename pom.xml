@@ -59,6 +59,7 @@
     <jackson3.version>3.1.8</jackson3.version>
     <re2j.version>1.8</re2j.version>
     <snowball.version>1.3.0.581.1</snowball.version>
+    <commons-codec.version>1.23.0</commons-codec.version>
     <spring-data-redis.version>4.2.0</spring-data-redis.version>
     <guava.version>33.8.0-jre</guava.version>
     <picocli.version>4.7.7</picocli.version>
@@ -180,6 +181,12 @@
         <groupId>com.github.rholder</groupId>
         <artifactId>snowball-stemmer</artifactId>
         <version>${snowball.version}</version>
+      </dependency>
+      <dependency>
+        <!-- Phonetic codes of words. -->
+        <groupId>commons-codec</groupId>
+        <artifactId>commons-codec</artifactId>
+        <version>${commons-codec.version}</version>
       </dependency>
       <dependency>
         <groupId>io.netty</groupId>

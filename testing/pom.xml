@@ -109,6 +109,10 @@
                 </relocation>
                 <relocation><pattern>com.google.re2j</pattern><shadedPattern>${bundled}.com.google.re2j</shadedPattern></relocation>
                 <relocation><pattern>org.tartarus.snowball</pattern><shadedPattern>${bundled}.org.tartarus.snowball</shadedPattern></relocation>
+                <relocation>
+                  <pattern>org.apache.commons.codec</pattern>
+                  <shadedPattern>${bundled}.org.apache.commons.codec</shadedPattern>
+                </relocation>
                 <relocation><pattern>com.zaxxer.hikari</pattern><shadedPattern>${bundled}.com.zaxxer.hikari</shadedPattern></relocation>
                 <relocation><pattern>org.slf4j</pattern><shadedPattern>${bundled}.org.slf4j</shadedPattern></relocation>
               </relocations>
@@ -124,6 +128,11 @@
                     <exclude>META-INF/INDEX.LIST</exclude>
                     <exclude>META-INF/io.netty.versions.properties</exclude>
                   </excludes>
+                </filter>
+                <filter>
+                  <!-- It has Granary's licence. The file of this name must remain that of SLF4J. -->
+                  <artifact>commons-codec:commons-codec</artifact>
+                  <excludes><exclude>META-INF/LICENSE.txt</exclude></excludes>
                 </filter>
               </filters>
               <transformers>
