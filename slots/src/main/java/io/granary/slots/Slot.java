@@ -38,6 +38,14 @@ public final class Slot {
         return Crc16.of(key, offset, length) & COUNT - 1;
     }
 
+    /** Whether a key has a hash tag, so that every key which begins with it has the same slot. */
+    public static boolean hasTag(MemorySegment key, long offset, int length) {
+        long end = offset + length;
+        long open = indexOf(key, offset, end, '{');
+        long close = open < end ? indexOf(key, open + 1, end, '}') : end;
+        return close < end && close > open + 1;
+    }
+
     public static int of(byte[] key) {
         int open = indexOf(key, 0, '{');
         if (open < key.length) {

@@ -4,7 +4,9 @@ import io.granary.lua.LuaError;
 import io.granary.lua.LuaFunction;
 import io.granary.lua.LuaString;
 import io.granary.lua.LuaTable;
+import io.granary.lua.syntax.FunctionBody;
 import io.granary.lua.syntax.Parser;
+import java.util.function.Consumer;
 
 /** A parsed chunk. It contains no run-time data, so all engines of a process can share it. */
 public final class Chunk {
@@ -31,6 +33,11 @@ public final class Chunk {
         return parse(text, name, 0);
     }
 
+    /** As the other method, and shows the syntax tree to a reader. */
+    public static Chunk parse(LuaString text, String name, Consumer<FunctionBody> reader) {
+        return parse(text, name, 0, reader);
+    }
+
     /** The memory that {@link #parse} may need for a text, in bytes. Each word and each other sign may be a token. */
     public static long bytesToParse(LuaString text) {
         long tokens = 0;
@@ -47,8 +54,14 @@ public final class Chunk {
 
     /** @param levels the number of levels of syntax that are already used up */
     static Chunk parse(LuaString text, String name, int levels) {
+        return parse(text, name, levels, _ -> { });
+    }
+
+    private static Chunk parse(LuaString text, String name, int levels, Consumer<FunctionBody> reader) {
         try {
-            return new Chunk(FunctionBuilder.build(Parser.parse(text, name, levels)));
+            FunctionBody syntax = Parser.parse(text, name, levels);
+            reader.accept(syntax);
+            return new Chunk(FunctionBuilder.build(syntax));
         } catch (StackOverflowError error) {
             throw new LuaError("chunk has too many syntax levels");
         }

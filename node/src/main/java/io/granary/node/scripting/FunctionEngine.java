@@ -103,8 +103,8 @@ final class FunctionEngine {
      * @throws CommandException with the reason if the code fails or registers nothing
      */
     FunctionRegistration load(LuaString code, boolean limited) {
-        Chunk chunk = FunctionLibrary.parse(code, memory);
         FunctionRegistration registered = new FunctionRegistration();
+        Chunk chunk = FunctionLibrary.parse(code, memory, registered.reach());
         long end = clock.nanos() + LOAD_NANOS_MAX;
         registration = registered;
         switchTo(globalsOfLoading);

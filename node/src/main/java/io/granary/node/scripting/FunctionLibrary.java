@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param callbacks the Lua functions of each runner that has called one. They lie here, so that their memory is freed with the library
  */
 record FunctionLibrary(
-        String name, LuaString code, Map<String, Function> functions, Map<FunctionRunner, Map<String, LuaFunction>> callbacks) {
+        String name, LuaString code, Map<String, Function> functions, ScriptReach reach,
+        Map<FunctionRunner, Map<String, LuaFunction>> callbacks) {
 
     private static final String CHUNK_NAME = "@user_function";
     private static final String SHEBANG = "#!";
@@ -30,10 +31,10 @@ record FunctionLibrary(
     record Function(String name, @Nullable LuaString description, ScriptFlags flags) {}
 
     /** The parsed code of a library, or a refusal with the reason. */
-    static Chunk parse(LuaString code, ScriptMemory memory) {
+    static Chunk parse(LuaString code, ScriptMemory memory, ScriptReach reach) {
         try {
             // The line end of the first line stays, so that errors show the right line numbers.
-            return memory.parse(code, lineEnd(code), CHUNK_NAME);
+            return memory.parse(code, lineEnd(code), CHUNK_NAME, reach);
         } catch (LuaError e) {
             throw Errors.err("Error compiling function: " + e.getMessage());
         }

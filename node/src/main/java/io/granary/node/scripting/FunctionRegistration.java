@@ -22,6 +22,11 @@ final class FunctionRegistration {
 
     private final Map<String, Function> functions = new LinkedHashMap<>();
     private final Map<String, LuaFunction> callbacks = new LinkedHashMap<>();
+    private final ScriptReach reach = new ScriptReach();
+
+    ScriptReach reach() {
+        return reach;
+    }
 
     Map<String, Function> functions() {
         return functions;

@@ -33,7 +33,8 @@ final class FunctionRunner {
         }
         LuaFunction callback = Objects.requireNonNull(known.get(function.name()));
         Request request = call.request();
-        engine.invoker().invoke(context, call, function.flags(), readOnly, callback, function.name(),
+        boolean mayLeave = context.calls().mayLeaveSlot(call, keys, library.reach(), function.flags());
+        engine.invoker().invoke(context, call, function.flags(), readOnly, mayLeave, callback, function.name(),
                 engine.invoker().table(request, firstKey, firstKey + keys),
                 engine.invoker().table(request, firstKey + keys, request.count()));
     }

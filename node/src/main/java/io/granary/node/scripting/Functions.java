@@ -76,7 +76,8 @@ public final class Functions implements FunctionStore {
         }
         HeapRoom.requireWithin(HeapLimit.LIBRARY, code.length());
         requireRoom(beside.bytes() + code.length());
-        return new FunctionLibrary(name, code, newEngine().load(code, limited).functions(), new ConcurrentHashMap<>());
+        FunctionRegistration registered = newEngine().load(code, limited);
+        return new FunctionLibrary(name, code, registered.functions(), registered.reach(), new ConcurrentHashMap<>());
     }
 
     /** Loads a set of libraries from their codes. */

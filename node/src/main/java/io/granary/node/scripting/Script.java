@@ -10,7 +10,7 @@ import io.granary.slots.command.Errors;
  *
  * @param name its SHA1, by which EVALSHA and errors name it
  */
-record Script(String name, LuaString text, ScriptFlags flags, Chunk chunk) {
+record Script(String name, LuaString text, ScriptFlags flags, Chunk chunk, ScriptReach reach) {
 
     private static final String CHUNK_NAME = "@user_script";
 
@@ -26,9 +26,10 @@ record Script(String name, LuaString text, ScriptFlags flags, Chunk chunk) {
             }
         }
         ScriptFlags flags = ScriptFlags.of(text.substring(0, lineEnd).toString());
+        ScriptReach reach = new ScriptReach();
         try {
             // The line end of the first line stays, so that errors show the right line numbers.
-            return new Script(name, text, flags, memory.parse(text, lineEnd, CHUNK_NAME));
+            return new Script(name, text, flags, memory.parse(text, lineEnd, CHUNK_NAME, reach), reach);
         } catch (LuaError e) {
             throw Errors.err("Error compiling script (new function): " + e.getMessage());
         }

@@ -14,13 +14,8 @@ import io.granary.slots.command.CommandException;
 import io.granary.slots.command.CommandFlag;
 import io.granary.slots.command.Errors;
 import io.granary.slots.keyspace.Keyspace;
-import io.granary.slots.keyspace.StripeLock;
 import io.netty.buffer.ByteBuf;
-import java.util.ArrayDeque;
 import java.util.BitSet;
-import java.util.Deque;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,12 +24,9 @@ import org.jspecify.annotations.Nullable;
  * one unit in the replication log, that of the command which runs the script.
  *
  * <p>A key that the script has not declared may belong to another stripe. The script takes the lock of that stripe when it uses
- * the key. It waits only a short time for the lock, because another script may hold it and wait for this one.
+ * the key ({@link ScriptLocks}).
  */
 final class ScriptCalls {
-
-    private static final long LOCK_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final long LOCK_TURN_NANOS = 20_000;
 
     private static final CommandException UNKNOWN = Errors.err("Unknown Redis command called from script");
     private static final CommandException UNKNOWN_TO_CHECK = Errors.err("Invalid command passed to redis.acl_check_cmd()");
@@ -47,23 +39,21 @@ final class ScriptCalls {
     private static final CommandException DOWN = Errors.err("Script attempted to execute a command while the cluster is down");
     private static final CommandException DOWN_FOR_WRITES =
             Errors.err("Script attempted to execute a write command while the cluster is down and readonly");
-    private static final String BUSY_KEY = "A key that the script has not declared is in use by another script";
     private static final String MOVING_KEY = "A key that the script has not declared is moving to another node";
-    private static final CommandException BUSY_BEFORE_WRITES = new CommandException("TRYAGAIN " + BUSY_KEY);
-    /** After TRYAGAIN, clients would run the script again, and so repeat what it has written. */
-    private static final CommandException BUSY_AFTER_WRITES = Errors.err(BUSY_KEY);
 
     private final DispatchServices services;
     private final ScriptAdmission admission;
     private final Keyspace keyspace;
     private final ScriptExecution execution;
     private final Router router = new Router();
-    private final Deque<StripeLock> taken = new ArrayDeque<>();
+    private final ScriptLocks locks;
 
     @SuppressWarnings("NullAway.Init")
     private Caller caller;
     @SuppressWarnings("NullAway.Init")
     private NodeCall script;
+    @SuppressWarnings("NullAway.Init")
+    private ScriptWatch watch;
     private ScriptFlags flags = ScriptFlags.COMPATIBLE;
     private boolean readOnly;
     private int slot;
@@ -80,6 +70,7 @@ final class ScriptCalls {
         this.services = execution.services();
         this.admission = new ScriptAdmission(execution);
         this.keyspace = services.keyspace();
+        this.locks = new ScriptLocks(keyspace);
     }
 
     /** What all dispatchers of the node share. */
@@ -87,21 +78,29 @@ final class ScriptCalls {
         return services;
     }
 
+    /** Whether the script of a call may need the lock of a second slot. */
+    boolean mayLeaveSlot(NodeCall call, int keys, ScriptReach reach, ScriptFlags itsFlags) {
+        return keyspace.numbers().areDistributed(call.caller().database())
+                && reach.mayLeaveSlot(call.request(), keys, itsFlags, services.table());
+    }
+
     /**
      * Begins a script for the client of a call.
      *
      * @param readOnlyCommand whether the command that runs the script allows no writes
+     * @param mayLeave see {@link #mayLeaveSlot}
      * @throws CommandException if the script may not run now
      */
-    void begin(NodeCall call, ScriptFlags newFlags, boolean readOnlyCommand) {
+    void begin(NodeCall call, ScriptFlags newFlags, boolean readOnlyCommand, boolean mayLeave, ScriptWatch itsWatch) {
         if (!call.caller().trusted()) {
             admission.requireScript(
                     newFlags, readOnlyCommand, keyspace.numbers().areDistributed(call.caller().database()),
                     call.caller().standaloneServer());
         }
-        StripeLock only = keyspace.lock(keyspace.numbers().homeSlot(call.caller().database()));
-        if (!keyspace.numbers().areDistributed(call.caller().database()) && !only.heldByCurrentThread()) {
-            take(only);
+        if (mayLeave) {
+            locks.requirePermit(call);
+        } else if (!keyspace.numbers().areDistributed(call.caller().database())) {
+            locks.lockServer(keyspace.numbers().homeSlot(call.caller().database()));
         }
         if (services.monitors().any()) {
             // MONITOR shows the command that runs the script before the commands of the script.
@@ -109,6 +108,7 @@ final class ScriptCalls {
                     call.caller(), false, call.request(), new BitSet(0), services.clock().unixMicros());
         }
         script = call;
+        watch = itsWatch;
         caller = call.caller();
         flags = newFlags;
         readOnly = readOnlyCommand || newFlags.noWrites();
@@ -128,29 +128,16 @@ final class ScriptCalls {
         return found < 0 ? Router.NO_KEYS : found;
     }
 
-    private void take(StripeLock lock) {
-        lock.lock();
-        taken.push(lock);
-    }
-
     /** Ends the script. Its changes are appended to the log before its locks are released. */
     void end() {
         try {
             script.endUnit();
-            if (script.inTransaction()) {
-                // EXEC appends the changes
-                taken.forEach(caller.transaction()::keepLocked);
-                taken.clear();
-            } else {
-                taken.forEach(execution::serveWaiting);
-            }
+            locks.finish(script, execution);
         } finally {
             // SELECT in a script is valid only until the script ends.
             caller.database(database);
             script.effects().copying(false);
-            while (!taken.isEmpty()) {
-                taken.pop().unlock();
-            }
+            locks.release();
         }
     }
 
@@ -240,8 +227,8 @@ final class ScriptCalls {
         }
         int found = router.slotOf(request, command);
         if (found == Router.NO_KEYS) {
-            if (command.is(CommandFlag.WHOLE_KEYSPACE) && (command.is(CommandFlag.WRITE) || looksForKeys(command))) {
-                lockAll();
+            if (command.is(CommandFlag.WHOLE_KEYSPACE)) {
+                locks.lockAll(mustFinish(), watch);
             }
             return;
         }
@@ -251,7 +238,7 @@ final class ScriptCalls {
         if (slot != Router.NO_KEYS && slot != found && !flags.anySlot()) {
             throw caller.trusted() || services.view().isMine(found) ? SEVERAL_SLOTS : OTHER_NODE;
         }
-        lock(found);
+        locks.lock(found, mustFinish(), watch);
         if (found != declared && !undeclared.get(found)) {
             requireNotHeld(found);
             undeclared.set(found);
@@ -277,7 +264,7 @@ final class ScriptCalls {
 
     /** Clients repeat a request after TRYAGAIN, so it must have changed nothing. */
     private CommandException notNow(String reason) {
-        return wrote || script.inTransaction() ? Errors.err(reason) : new CommandException("TRYAGAIN " + reason);
+        return mustFinish() ? Errors.err(reason) : new CommandException("TRYAGAIN " + reason);
     }
 
     /** The view that decides on a slot whose lock is held. A further slot may have been handed over before the script had its lock. */
@@ -290,12 +277,8 @@ final class ScriptCalls {
         return cluster.isMine(ofSlot) && cluster.migratingTo(ofSlot) == null;
     }
 
-    /**
-     * Whether a command such as RANDOMKEY takes the locks of other keys, while this script already holds some. Another script may hold these
-     * locks and wait for this one. Fast commands, such as DBSIZE, take no locks, but need them for linearizable reads.
-     */
-    private boolean looksForKeys(Command<NodeCall> command) {
-        return command.is(CommandFlag.FAST) ? services.condition().linearizable() : !taken.isEmpty() || holdsKeys();
+    private boolean mustFinish() {
+        return wrote || script.inTransaction();
     }
 
     private void requireHere(Route route) {
@@ -305,48 +288,5 @@ final class ScriptCalls {
         if (!(route instanceof Route.Here)) {
             throw route == Route.Down.READ_ONLY ? DOWN_FOR_WRITES : route == Route.Down.CLUSTER ? DOWN : OTHER_NODE;
         }
-    }
-
-    private void lock(int ofSlot) {
-        StripeLock lock = keyspace.lock(ofSlot);
-        if (!lock.heldByCurrentThread()) {
-            if (taken.isEmpty() && !holdsKeys()) {
-                take(lock);
-            } else {
-                takeSoon(lock);
-            }
-        }
-    }
-
-    /**
-     * Whether the command that runs the script already holds locks. Then another script may wait for them while this one waits
-     * for a lock of the other.
-     */
-    private boolean holdsKeys() {
-        Request request = script.request();
-        return script.inTransaction() || router.slotOf(request, services.table().find(request)) != Router.NO_KEYS;
-    }
-
-    /**
-     * Takes all locks for a command that uses all slots. If it changes them, no other change may come between the command and its entry in
-     * the log.
-     */
-    private void lockAll() {
-        for (int i = 0; i < keyspace.stripes(); i++) {
-            if (!keyspace.stripe(i).heldByCurrentThread()) {
-                takeSoon(keyspace.stripe(i));
-            }
-        }
-    }
-
-    private void takeSoon(StripeLock lock) {
-        long begun = services.clock().nanos();
-        while (!lock.tryLock()) {
-            if (services.clock().nanos() - begun > LOCK_NANOS_MAX) {
-                throw wrote || script.inTransaction() ? BUSY_AFTER_WRITES : BUSY_BEFORE_WRITES;
-            }
-            LockSupport.parkNanos(LOCK_TURN_NANOS);
-        }
-        taken.push(lock);
     }
 }

@@ -18,6 +18,7 @@ import io.granary.lua.LuaString;
 import io.granary.lua.library.cjson.JsonSettings;
 import io.granary.node.dispatch.NodeCall;
 import io.granary.node.log.NodeLog;
+import io.granary.resp.Request;
 import io.granary.slots.command.Body;
 import io.granary.slots.command.Command;
 import io.granary.slots.command.CommandException;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** EVAL and its family, and SCRIPT. */
 public final class ScriptCommands {
@@ -188,6 +190,15 @@ public final class ScriptCommands {
         return name.length() == SHA1_DIGITS && name.chars().allMatch(c -> c >= '0' && c <= '9' || c >= 'a' && c <= 'f');
     }
 
+    /** The script that a request would run. Null if the node does not know it yet, or if the request calls a function. */
+    @Nullable Script find(Command<?> command, Request request) {
+        return switch (command.fullName()) {
+            case "evalsha", "evalsha_ro" -> cache.find(request.toText(1, SHA1_DIGITS).toLowerCase(Locale.ROOT));
+            case "eval", "eval_ro" -> cache.find(RedisTable.sha1(text(request, 1)));
+            default -> null;
+        };
+    }
+
     private Script known(NodeCall call) {
         Script script = cache.find(call.request().toText(1, SHA1_DIGITS).toLowerCase(Locale.ROOT));
         if (script == null) {
@@ -196,13 +207,13 @@ public final class ScriptCommands {
         return script;
     }
 
-    private static byte[] text(NodeCall call, int argument) {
-        HeapRoom.requireWithin(HeapLimit.SCRIPT_TEXT, call.request().length(argument));
-        return call.request().toBytes(argument);
+    private static byte[] text(Request request, int argument) {
+        HeapRoom.requireWithin(HeapLimit.SCRIPT_TEXT, request.length(argument));
+        return request.toBytes(argument);
     }
 
     private Script evaluated(NodeCall call) {
-        byte[] text = text(call, 1);
+        byte[] text = text(call.request(), 1);
         String name = RedisTable.sha1(text);
         Script script = cache.find(name);
         if (script == null) {
@@ -215,7 +226,7 @@ public final class ScriptCommands {
     // -- SCRIPT
 
     private void load(NodeCall call) {
-        byte[] text = text(call, 2);
+        byte[] text = text(call.request(), 2);
         String name = RedisTable.sha1(text);
         if (call.session().repeats()) {
             cache.keep(name, text);

@@ -1,18 +1,15 @@
 package io.granary.node.scripting;
 
-import io.granary.node.client.LoopBuffers;
 import io.granary.node.condition.BusyScripts;
 import io.granary.node.config.LongSetting;
-import io.granary.node.dispatch.Dispatcher;
 import io.granary.node.dispatch.NestedExecution;
 import io.granary.node.dispatch.NodeCall;
-import io.granary.node.dispatch.SuspendableScripts;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Finds what the scripts of each dispatcher share. It is made for the first script of a dispatcher. */
-final class ScriptContexts implements SuspendableScripts.Factory {
+final class ScriptContexts {
 
     private final Map<NestedExecution, ScriptContext> contexts = new ConcurrentHashMap<>();
     private final BusyScripts busyScripts;
@@ -22,11 +19,6 @@ final class ScriptContexts implements SuspendableScripts.Factory {
     ScriptContexts(BusyScripts busyScripts, LongSetting busyThresholdMs) {
         this.busyScripts = busyScripts;
         this.busyThresholdMs = busyThresholdMs;
-    }
-
-    @Override
-    public SuspendableScripts create(Dispatcher dispatcher, LoopBuffers buffers) {
-        return new ScriptLanes(this, dispatcher, buffers);
     }
 
     BusyScripts busyScripts() {

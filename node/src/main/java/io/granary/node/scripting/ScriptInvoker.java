@@ -60,14 +60,15 @@ final class ScriptInvoker {
      * Calls a Lua function and replies what it returns.
      *
      * @param readOnly whether the command allows no writes
+     * @param mayLeave whether the script may need the lock of a second slot
      * @param name how errors name the script
      */
     void invoke(
-            ScriptContext context, NodeCall call, ScriptFlags flags, boolean readOnly, LuaFunction function, String name,
+            ScriptContext context, NodeCall call, ScriptFlags flags, boolean readOnly, boolean mayLeave, LuaFunction function, String name,
             Object... arguments) {
         ScriptCalls calls = context.calls();
-        calls.begin(call, flags, readOnly);
         ScriptWatch watch = context.watch();
+        calls.begin(call, flags, readOnly, mayLeave, watch);
         redis.begin(calls, watch);
         watch.begin(call, name, functions, log);
         host.watch(watch);

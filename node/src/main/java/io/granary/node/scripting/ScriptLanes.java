@@ -6,6 +6,12 @@ import io.granary.node.client.LoopBuffers;
 import io.granary.node.dispatch.Dispatcher;
 import io.granary.node.dispatch.SuspendableScripts;
 import io.granary.node.dispatch.Unit;
+import io.granary.resp.Request;
+import io.granary.slots.command.Command;
+import io.granary.slots.command.CommandException;
+import io.granary.slots.command.CommandFlag;
+import io.granary.slots.keyspace.HeldLongException;
+import io.granary.slots.keyspace.LockingPermit;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -16,18 +22,69 @@ final class ScriptLanes implements SuspendableScripts {
     private static final int LANES_MAX = 16;
 
     private final ScriptContexts contexts;
+    private final ScriptCommands scripts;
+    private final Request queued = new Request();
     private final Dispatcher main;
     private final LoopBuffers buffers;
     private final List<ScriptLane> lanes = new ArrayList<>(1);
 
-    ScriptLanes(ScriptContexts contexts, Dispatcher main, LoopBuffers buffers) {
+    ScriptLanes(ScriptContexts contexts, ScriptCommands scripts, Dispatcher main, LoopBuffers buffers) {
         this.contexts = contexts;
+        this.scripts = scripts;
         this.main = main;
         this.buffers = buffers;
     }
 
     @Override
     public boolean run(ClientSession session, Unit unit) {
+        return session.transaction().open() && needsPermit(session) ? runWithPermit(session, unit) : start(session, unit);
+    }
+
+    /** Whether a script of a client's transaction may need a lock that EXEC does not take ({@link ScriptLocks}). */
+    private boolean needsPermit(ClientSession session) {
+        if (!main.services().keyspace().numbers().areDistributed(session.database())) {
+            return false;
+        }
+        boolean[] any = {false};
+        session.transaction().queue().forEach(main.services().table(), queued,
+                (command, request) -> any[0] = any[0] || command.is(CommandFlag.RUNS_SCRIPT) && mayLeaveSlot(command, request));
+        queued.trim();
+        return any[0];
+    }
+
+    /** A function always may, because another client can replace it before EXEC has its locks. */
+    private boolean mayLeaveSlot(Command<?> command, Request request) {
+        try {
+            Script script = scripts.find(command, request);
+            int keys = command.keys(request, (_, _) -> { });
+            return script == null || keys <= 0 || script.reach().mayLeaveSlot(request, keys, script.flags(), main.services().table());
+        } catch (CommandException _) {
+            // There is no memory for the text. If that lasts, the command reports it.
+            return true;
+        }
+    }
+
+    private boolean runWithPermit(ClientSession session, Unit unit) {
+        LockingPermit permit = main.services().keyspace().permit();
+        try {
+            if (!permit.tryTake()) {
+                session.suspension().await(permit.lock());
+                return false;
+            }
+        } catch (HeldLongException busy) {
+            main.refuse(session, unit, new CommandException(String.valueOf(busy.getMessage())));
+            return true;
+        }
+        try {
+            return start(session, unit);
+        } finally {
+            if (!afterScriptOf(session, permit.lock()::unlock)) {
+                permit.lock().unlock();
+            }
+        }
+    }
+
+    private boolean start(ClientSession session, Unit unit) {
         return Continuation.isAvailable() ? next().run(session, unit) : main.runAdmitted(session, unit);
     }
 

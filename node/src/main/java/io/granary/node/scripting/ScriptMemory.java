@@ -35,11 +35,11 @@ final class ScriptMemory {
     }
 
     /** Parses a text from an offset on. Throws a {@link LuaError} if it is invalid, or if there is no room for it. */
-    Chunk parse(LuaString text, int from, String name) {
+    Chunk parse(LuaString text, int from, String name, ScriptReach reach) {
         long bytes = Chunk.bytesToParse(text);
         promise(bytes, 0);
         try {
-            return Chunk.parse(text.substring(from, text.length()), name);
+            return Chunk.parse(text.substring(from, text.length()), name, reach::read);
         } finally {
             release(bytes);
         }

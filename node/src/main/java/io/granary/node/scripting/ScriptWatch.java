@@ -83,9 +83,19 @@ final class ScriptWatch implements Runnable {
         }
     }
 
+    /** Lets the event loop do other work while the script waits for a busy one. SCRIPT KILL ends only that one. */
+    void awaitBusyScript() {
+        dueNanos = clock.nanos();
+        check(true);
+    }
+
     /** Called by the interpreter at short intervals. */
     @Override
     public void run() {
+        check(false);
+    }
+
+    private void check(boolean waits) {
         NodeCall running = call;
         if (running == null) {
             return;
@@ -103,10 +113,11 @@ final class ScriptWatch implements Runnable {
             log.warning("Slow script detected: still in execution after " + ranMs + " milliseconds. You can try killing the script"
                     + " using the " + (function ? "FUNCTION KILL" : "SCRIPT KILL") + " command. Script name is: " + name + ".");
             busy = new BusyScript(name, function, running.caller().trusted(), running.request(), startedNanos);
+            busy.wrote(waits || calls.wrote());
             busyScripts.add(busy);
         }
         if (lane != null) {
-            busy.wrote(calls.wrote());
+            busy.wrote(waits || calls.wrote());
             letOthersRun(lane, busy);
         }
     }

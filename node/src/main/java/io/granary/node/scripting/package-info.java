@@ -4,7 +4,8 @@
  *
  * <p>The module {@code lua} runs Lua and does not depend on any other module. {@code node.scripting} has EVAL, functions, and the table
  * {@code redis}. Each event loop has its own interpreter and runs a script with the locks of its keys held. So scripts in
- * different slots run in parallel. The commands of a script ({@code ScriptCalls}) are one unit in the replication log. FUNCTION
+ * different slots run in parallel, unless both may leave their slot ({@code ScriptLocks}).
+ * The commands of a script ({@code ScriptCalls}) are one unit in the replication log. FUNCTION
  * changes the libraries with all locks held; they are saved, loaded and replicated with the keys.
  *
  * <p>A script runs in a continuation ({@code ScriptLane}), on a dispatcher of its own. After {@code busy-reply-threshold} the

@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.granary.node.kit.LiveServer;
 import io.granary.slots.kit.Connection;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,7 +17,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KeysFoundByScriptsTest {
 
     private static final int SCRIPTS = 15;
-    private static final int SCRIPTS_MAX = 150;
     private static final int CLIENTS = 4;
 
     private static LiveServer cluster() {
@@ -29,29 +28,44 @@ class KeysFoundByScriptsTest {
         return node;
     }
 
-    /** Each script holds the slot of its own key. */
+    /** Each script writes to its own slot, and then reads all others. It must never see the key that another one removes before its end. */
     @ParameterizedTest
-    @ValueSource(strings = {"'RANDOMKEY'", "'KEYS', '*'", "'SCAN', 0"})
-    @Tag("system")
-    void scriptsDoNotWaitForEachOtherForEver(String command) throws InterruptedException {
-        String script = "redis.call('INCR', KEYS[1]) for i = 1, 20 do redis.call(" + command + ") end return 'done'";
-        try (LiveServer node = cluster()) {
-            List<List<String>> replies = IntStream.range(0, CLIENTS).<List<String>>mapToObj(_ -> new ArrayList<>()).toList();
-            List<Thread> threads = IntStream.range(0, CLIENTS).mapToObj(i -> Thread.ofPlatform().daemon().start(() -> {
-                try (Connection client = Connection.raw(node)) {
-                    // a client gets through in a third of its attempts
-                    List<String> own = replies.get(i);
-                    while (own.size() < SCRIPTS || own.size() < SCRIPTS_MAX && !own.contains("\"done\"")) {
-                        own.add(client.cli("EVAL", script, "1", "key:" + i));
-                    }
-                }
-            })).toList();
-            for (Thread thread : threads) {
-                thread.join();
-            }
-            assertThat(replies).allSatisfy(each -> assertThat(each).contains("\"done\"")
-                    .allSatisfy(reply -> assertThat(reply).matches("\"done\"|\\(error\\) .* is in use by another script.*")));
+    @ValueSource(strings = {"#redis.call('KEYS', '*') == 1", "redis.call('RANDOMKEY') == KEYS[1]", "#redis.call('SCAN', 0)[2] <= 1",
+        "redis.call('DB' .. 'SIZE') == 1", "redis.call('EXISTS', KEYS[1]) == 1 and redis.call('FLUSHALL').ok == 'OK'",
+        "redis.call('EXISTS', ARGV[1]) == 0"})
+    void scriptsAreAtomicAndDoNotFailBecauseOfEachOther(String isAlone) {
+        String script = "redis.call('SET', KEYS[1], 1) for i = 1, 20000 do end local alone = " + isAlone
+                + " redis.call('DEL', KEYS[1]) return alone";
+        try (LiveServer node = cluster(); Connection operator = Connection.raw(node);
+                ExecutorService threads = Executors.newCachedThreadPool()) {
+            operator.cli("FUNCTION", "LOAD", "#!lua name=all\nredis.register_function{function_name = 'alone', "
+                    + "flags = {'allow-cross-slot-keys'}, callback = function(KEYS, ARGV) " + script + " end}");
+            IntStream.range(0, CLIENTS).mapToObj(i -> CompletableFuture.runAsync(() -> work(node, script, i), threads)).toList()
+                    .forEach(CompletableFuture::join);
         }
+    }
+
+    private static void work(LiveServer node, String script, int number) {
+        String own = "key:" + number;
+        String other = "key:" + (number ^ 1);
+        try (Connection client = Connection.raw(node)) {
+            for (int round = 0; round < SCRIPTS; round++) {
+                assertThat(client.cli("EVAL", script, "1", own, other)).isEqualTo("(integer) 1");
+                assertThat(client.cli("FCALL", "alone", "1", own, other)).isEqualTo("(integer) 1");
+                assertThat(inTransaction(client, "EVAL", script, "1", own, other)).isEqualTo("1) (integer) 1");
+                assertThat(inTransaction(client, "FCALL", "alone", "1", own, other)).isEqualTo("1) (integer) 1");
+                assertThat(inTransaction(client, "DBSIZE")).as("takes all locks in their order").isEqualTo("1) (integer) 0");
+                assertThat(client.cli("EVAL_RO", "return redis.call('DBSIZE')", "0")).isEqualTo("(integer) 0");
+                assertThat(client.cli("EVAL", "redis.call('SET', KEYS[1], 1) return redis.call('DEL', KEYS[1])", "1", own))
+                        .isEqualTo("(integer) 1");
+            }
+        }
+    }
+
+    private static String inTransaction(Connection client, String... request) {
+        client.cli("MULTI");
+        client.cli(request);
+        return client.cli("EXEC");
     }
 
     @Test

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 class UndeclaredKeysTest {
 
     private static final String FLAGS = "#!lua flags=allow-cross-slot-keys\n";
-    private static final String BUSY = "A key that the script has not declared is in use by another script";
 
     private LiveServer node;
     private Connection holder;
@@ -41,16 +40,25 @@ class UndeclaredKeysTest {
     }
 
     @Test
-    void aScriptThatHasNotWrittenMayBeRepeated() {
+    void aScriptThatHasNotWrittenGetsBusyAsInRedis() {
         assertThat(client.cli("EVAL", FLAGS + "return redis.call('GET', '{held}')", "1", "list"))
-                .startsWith("(error) TRYAGAIN " + BUSY);
+                .startsWith("(error) BUSY");
     }
 
-    /** Cluster clients repeat a request by themselves after TRYAGAIN. */
     @Test
-    void aScriptThatHasWrittenGetsAnErrorThatNoClientRepeats() {
-        String script = FLAGS + "redis.call('RPUSH', KEYS[1], 'x') return redis.call('GET', '{held}')";
-        assertThat(client.cli("EVAL", script, "1", "list")).startsWith("(error) ERR " + BUSY);
-        assertThat(client.cli("LLEN", "list")).isEqualTo("(integer) 1");
+    void aScriptThatHasWrittenWaitsWhileOrdinaryScriptsRun() {
+        try (Connection waiting = Connection.raw(node)) {
+            waiting.request("EVAL", FLAGS + "redis.call('RPUSH', KEYS[1], 'x') return redis.call('SET', '{held}', 1)", "1", "list");
+            await().until(() -> client.cli("LLEN", "list").startsWith("(error) BUSY"));
+            String ordinary = "return redis.call('INCR', KEYS[1])";
+            assertThat(client.cli("EVAL", ordinary, "1", "free")).isEqualTo("(integer) 1");
+            client.cli("MULTI");
+            client.cli("EVAL", ordinary, "1", "free");
+            assertThat(client.cli("EXEC")).isEqualTo("1) (integer) 2");
+
+            assertThat(client.cli("SCRIPT", "KILL")).isEqualTo("OK");
+            assertThat(waiting.frame().text()).isEqualTo("OK");
+            assertThat(client.cli("EVAL", "return redis.call('LLEN', 'list')", "0")).isEqualTo("(integer) 1");
+        }
     }
 }

@@ -227,6 +227,10 @@ public final class Keyspace implements AutoCloseable {
         return locks.stripe(index);
     }
 
+    public LockingPermit permit() {
+        return locks.permit();
+    }
+
     public void lockAll() {
         locks.lockAll();
     }

@@ -173,14 +173,18 @@ public final class StripeLock {
         return false;
     }
 
-    /** As {@link #lock}, but returns false if a script holds the lock for long. For threads that also hold other locks. */
-    boolean lockSoon() {
+    /** Waits for the lock for a fraction of a millisecond, unless a script holds it for long. For threads that also hold other locks. */
+    public boolean lockSoon() {
         return tryLock() || (long) OWNER.getOpaque(this) != Thread.currentThread().threadId()
-                && await(Thread.currentThread().threadId(), false, Long.MAX_VALUE);
+                && await(Thread.currentThread().threadId(), false, BUSY_NANOS);
     }
 
-    /** Waits while a script holds the lock for long. */
-    void awaitEndOfHold() {
+    /**
+     * Waits while a script holds the lock for long.
+     *
+     * @throws HeldLongException if this thread must not wait
+     */
+    public void awaitEndOfHold() {
         LongHold now = (LongHold) HOLD.getAcquire(this);
         while (now != null) {
             now.requirePatience();

@@ -4,12 +4,13 @@ import java.util.BitSet;
 
 /**
  * The locks of all slots. Each lock guards the slots of one stripe. A thread that needs several locks takes them in ascending
- * order of their stripes.
+ * order of their stripes, unless it has the {@link LockingPermit}.
  */
 final class StripeLocks {
 
     private final StripeLock[] locks;
     private final BitSet all = new BitSet();
+    private final LockingPermit permit = new LockingPermit();
 
     /** @param count a power of two */
     StripeLocks(int count) {
@@ -32,6 +33,10 @@ final class StripeLocks {
         return locks[slot & locks.length - 1];
     }
 
+    LockingPermit permit() {
+        return permit;
+    }
+
     void lockAll() {
         lock(all);
     }
@@ -46,18 +51,44 @@ final class StripeLocks {
      * @throws HeldLongException if a script holds one of the locks for long and this thread must not wait
      */
     void lock(BitSet stripes) {
-        int taken = 0;
-        while (true) {
-            int next = stripes.nextSetBit(taken);
-            if (next < 0) {
-                return;
-            }
+        for (int busy = collect(stripes); busy >= 0; busy = collect(stripes)) {
+            locks[busy].awaitEndOfHold();
+        }
+    }
+
+    /** Takes the locks and returns -1. If a script holds one of them for long, this method takes none and returns its stripe. */
+    private int collect(BitSet stripes) {
+        boolean overtaken = false;
+        int next = stripes.nextSetBit(0);
+        while (next >= 0) {
             if (locks[next].lockSoon()) {
-                taken = next + 1;
-            } else {
+                next = stripes.nextSetBit(next + 1);
+                continue;
+            }
+            if (locks[next].isHeldLong()) {
                 unlock(stripes.get(0, next));
-                locks[next].awaitEndOfHold();
-                taken = 0;
+                break;
+            }
+            int awaited = permit.awaited();
+            if (awaited >= 0 && awaited < next && stripes.get(awaited)) {
+                permit.countOvertaken(overtaken ? 0 : 1);
+                overtaken = true;
+                unlock(stripes.get(0, next));
+                awaitRelease(locks[next]);
+                next = stripes.nextSetBit(0);
+            }
+        }
+        if (overtaken) {
+            permit.countOvertaken(-1);
+        }
+        return next;
+    }
+
+    private static void awaitRelease(StripeLock lock) {
+        while (!lock.isHeldLong()) {
+            if (lock.lockSoon()) {
+                lock.unlock();
+                return;
             }
         }
     }
@@ -70,6 +101,9 @@ final class StripeLocks {
 
     /** Records that a script will hold the locks of this thread for long, until it releases them. */
     void holdLong(LongHold holder) {
+        if (permit.lock().heldByCurrentThread()) {
+            permit.lock().holdLong(holder);
+        }
         for (StripeLock lock : locks) {
             if (lock.heldByCurrentThread()) {
                 lock.holdLong(holder);
