@@ -63,6 +63,7 @@ final class ReplicationProblems implements ProblemSource {
         }
         replicas.tooSlow().forEach((name, bytes) -> slow(report, name, bytes));
         replicas.links().forEach(link -> small(report, link));
+        replicas.links().stream().filter(ReplicaLink::slowsWriters).forEach(link -> throttled(report, link));
     }
 
     private void refusedWrites(ProblemReport report) {
@@ -116,6 +117,12 @@ final class ReplicationProblems implements ProblemSource {
         report.add(Problem.of(ProblemCode.REPLICA_SLOW, online ? Effect.NONE : Effect.AT_RISK,
                         "sends all data to " + replica + " again and again, because clients write faster than this replica receives")
                 .with(List.of(replica)).fact("waiting-bytes", waitingBytes).fact("backlog-bytes", backlogBytes.value()));
+    }
+
+    private void throttled(ProblemReport report, ReplicaLink replica) {
+        report.ifLasting().add(Problem.of(ProblemCode.WRITES_THROTTLED, Effect.NONE,
+                "slows its writers down, because " + replica.name() + " does not keep up with them (repl-throttle-lag)")
+                .with(List.of(replica.name())).fact("behind-bytes", history.offset() - replica.ackedOffset()));
     }
 
     private void small(ProblemReport report, ReplicaLink replica) {

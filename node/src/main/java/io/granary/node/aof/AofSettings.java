@@ -66,7 +66,7 @@ final class AofSettings {
 
     /** How many bytes of the replication log may wait for the file on a replica: as many as may wait for a replica. */
     long waitingBytesMax() {
-        long hard = OutputBufferLimits.of(outputLimits.raw()).get(1).hard();
+        long hard = OutputBufferLimits.of(outputLimits.value()).get(1).hard();
         return hard == 0 ? Long.MAX_VALUE : Math.max(hard, backlogBytes.value());
     }
 

@@ -11,12 +11,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients that wait because of the whole node, and for what they wait: the end of a pause, the release of held slots, or the promotion
- * of this node.
+ * The clients that wait because of the whole node, and for what they wait: the end of a pause, the release of held slots, the promotion
+ * of this node, or a replica that is behind.
  */
 public final class ClientDelays {
 
-    /** Called when a pause, a hold or a promotion begins or ends. */
+    /** Called when a pause, a hold, a promotion or a wait for a replica begins or ends. */
     private final Runnable changed;
     @GuardedBy("this")
     private final List<ClientSession> waiting = new ArrayList<>();
@@ -32,6 +32,7 @@ public final class ClientDelays {
     private final Map<String, SlotSet> holds = new HashMap<>();
     private volatile @Nullable SlotSet held;
     private volatile boolean promoting;
+    private volatile boolean throttled;
 
     /** Why clients are paused. Pauses for different purposes begin and end independently. */
     public enum PausePurpose {
@@ -182,11 +183,27 @@ public final class ClientDelays {
         return promoting;
     }
 
+    // ---- replicas that are behind ----
+
+    /** Sets whether the writes of clients wait for a moment. Unlike a pause, this does not promise that the log stands still. */
+    public synchronized void throttled(boolean on) {
+        throttled = on;
+        changed.run();
+        if (!on) {
+            wakeAll();
+        }
+    }
+
+    public boolean throttled() {
+        return throttled;
+    }
+
     // ---- the clients ----
 
-    /** Suspends the client if the pause applies to its command. Returns false if the command may run. */
+    /** Suspends the client if a pause or the throttle applies to its command. Returns false if the command may run. */
     public synchronized boolean suspends(ClientSession session, boolean writes) {
-        if (pause == Pause.NONE || !pause.all() && !writes || session.follower() != null) {
+        boolean waits = pause.all() || writes && (paused() || throttled);
+        if (!waits || session.follower() != null) {
             return false;
         }
         suspend(session);

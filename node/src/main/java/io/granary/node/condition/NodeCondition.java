@@ -214,7 +214,7 @@ public final class NodeCondition {
         bars = readOnly || paused() || delays.holdsAny() || followed != null;
         // Each reason to refuse or delay a command must be here: on a quiet node, Admission does not ask for them.
         quiet = rules == null && !halted && !scriptsBusy && !paused() && !stale && !lacksReplicas && !delays.promoting()
-                && followed == null && !unsaved && unwritten == null && !awaitsData() && !arriving && !emptied;
+                && followed == null && !unsaved && unwritten == null && !awaitsData() && !arriving && !emptied && !delays.throttled();
         if (halted) {
             // Another thread may have called {@code halt()} meanwhile.
             quiet = false;

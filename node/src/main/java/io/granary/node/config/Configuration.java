@@ -309,6 +309,7 @@ public final class Configuration {
             setting.assign(before);
             throw new BadValueException(contradiction);
         }
+        setting.markChosen();
     }
 
     /**
@@ -357,6 +358,7 @@ public final class Configuration {
             noteWithoutEffect(setting.name());
         }
         given.add(setting.name());
+        setting.markChosen();
         setting.assign(value);
     }
 

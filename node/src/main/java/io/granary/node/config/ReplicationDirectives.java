@@ -45,7 +45,11 @@ final class ReplicationDirectives {
                     .effective(),
             of("repl-backlog-size",
                     new ClampedNumber(WholeNumber.bytes(1, Long.MAX_VALUE), 16 << 10, Long.MAX_VALUE), "1048576",
-                    "The minimum size of the replication backlog for replicas that reconnect.").effective(),
+                    "The minimum size of the replication backlog for replicas that reconnect. "
+                            + "The default grows with [the memory](limits.md#replicas).").effective(),
+            number("repl-throttle-lag", 0, Integer.MAX_VALUE, 100,
+                    "Milliseconds that an advancing replica may be behind before its primary "
+                            + "[slows the writers down](limits.md#replicas); 0 for never.").effective(),
             number("repl-backlog-ttl", 0, Long.MAX_VALUE, 3600,
                     "Seconds without replicas after which the primary frees the backlog; 0 for never. A site of a pair keeps it.").effective(),
             number("replica-priority", 0, Integer.MAX_VALUE, 100,

@@ -10,6 +10,8 @@ public abstract sealed class Setting permits LongSetting, BooleanSetting, Choice
     private volatile String raw = "";
     /** The value before the first change that CONFIG REWRITE has not saved; null without such a change. */
     private volatile @Nullable String saved;
+    /** Whether the operator has set the value. Guarded by the monitor of the configuration. */
+    private boolean chosen;
 
     Setting(Directive directive) {
         this.directive = directive;
@@ -46,6 +48,17 @@ public abstract sealed class Setting permits LongSetting, BooleanSetting, Choice
         raw = value;
     }
 
+    final void markChosen() {
+        chosen = true;
+    }
+
+    /** Makes the node use this value unless the operator has set one. {@link #raw} stays as it is, and no listener is called. */
+    final void replaceDefault(String value) {
+        if (!chosen) {
+            decode(value);
+        }
+    }
+
     /** Whether the value was set while the node ran, and CONFIG REWRITE has not saved it since. */
     final boolean isUnsaved() {
         return saved != null;
@@ -59,6 +72,7 @@ public abstract sealed class Setting permits LongSetting, BooleanSetting, Choice
 
     /** Notes that the value was set while the node ran. */
     final void changedFrom(String before) {
+        markChosen();
         if (saved == null) {
             saved = before;
         }

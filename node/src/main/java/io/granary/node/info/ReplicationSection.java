@@ -54,6 +54,8 @@ public final class ReplicationSection implements InfoSection {
         replicas(out);
         tooSlow(out);
         history(out);
+        out.field("repl_buffer_limit", replicas.outputLimit().hard())
+                .field("repl_throttled_ms", replicas.counts().throttledMs());
         distant(out);
     }
 

@@ -83,6 +83,8 @@ public enum ProblemCode {
     REPLICA_LINK("Start the primary, or correct what the cause names"),
     /** The node of the problem is the replica. Its facts are {@code waiting-bytes} and {@code backlog-bytes}. */
     REPLICA_SLOW("Raise client-output-buffer-limit for replicas, and repl-backlog-size"),
+    /** The node of the problem is the replica. Its fact is {@code behind-bytes}. */
+    WRITES_THROTTLED("Give the replica the cores and the network of its primary, or add shards. repl-throttle-lag 0 lets it fall behind"),
     /** The node of the problem is the replica. Its facts are {@code maxmemory} and {@code needed-bytes}. */
     REPLICA_SMALL("Give the replica the maxmemory of its primary"),
 

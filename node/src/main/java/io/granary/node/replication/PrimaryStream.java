@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PrimaryStream implements StreamFollower, AutoCloseable {
 
+    /** After so many bytes the primary gets an acknowledgement without a question. It measures the speed of this node by them. */
+    private static final int PROGRESS_BYTES = 512 * 1024;
+
     private final PrimaryLink link;
     private final LinkOwner owner;
     private final Channel channel;
@@ -36,6 +39,7 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
     private volatile long toldOnDisk;
     private volatile boolean toldAlways;
     private long toldMaxMemory;
+    private long toldOffset;
 
     PrimaryStream(PrimaryLink link, LinkOwner owner, PrimaryConnector connector, Channel channel) {
         this.link = link;
@@ -58,6 +62,8 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
                 // in this order: a sync that the acknowledgement misses must find the question
                 askedOffset = owner.offset();
                 acknowledge();
+            } else if (owner.offset() - toldOffset >= PROGRESS_BYTES) {
+                acknowledge();
             }
             owner.appliedSome();
         }
@@ -65,7 +71,8 @@ final class PrimaryStream implements StreamFollower, AutoCloseable {
 
     /** Sends the applied offset and the offset on disk to the primary. */
     void acknowledge() {
-        String offset = Long.toString(owner.offset());
+        toldOffset = owner.offset();
+        String offset = Long.toString(toldOffset);
         boolean always = owner.syncsEachWrite();
         long onDisk = owner.offsetOnDisk();
         toldAlways = always;

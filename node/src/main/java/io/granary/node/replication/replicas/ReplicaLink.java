@@ -84,6 +84,8 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     private final AtomicBoolean dropped = new AtomicBoolean();
 
     private final LogSender sender;
+    private final ReplicaSpeed speed = new ReplicaSpeed();
+    private final WriteThrottle.Account account;
 
     // For a snapshot that is sent while it is made.
     private final AtomicLong snapshotPendingBytes = new AtomicLong();
@@ -98,6 +100,7 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         sender = new LogSender(replicas.acknowledgements(), replicas.counts(), channel,
                 new SendGathering(channel, replicas::nanos, LOOP), this::lost);
         sinceNanos = replicas.nanos();
+        account = new WriteThrottle.Account(replicas.offset(), sinceNanos);
         heardNanos = sinceNanos;
         snapshotProgressNanos = sinceNanos;
         inStepSinceNanos = sinceNanos;
@@ -208,6 +211,20 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
         return terms.maxMemory();
     }
 
+    /** As {@link ReplicaSpeed#bytesPerNano}. */
+    double bytesPerNano() {
+        return speed.bytesPerNano(replicas.nanos());
+    }
+
+    WriteThrottle.Account account() {
+        return account;
+    }
+
+    /** Whether writers have waited for this replica in the last seconds. */
+    public boolean slowsWriters() {
+        return account.hasWaitedRecently(replicas.nanos());
+    }
+
     boolean timedOut(long timeoutNanos) {
         // a distant replica sends newlines while it receives its snapshot
         boolean speaks = phase == Phase.ONLINE || phase == Phase.SENDING && terms.distant();
@@ -289,6 +306,13 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
     private void onLoop(Runnable task) {
         if (!channel.eventLoop().isShuttingDown()) {
             channel.eventLoop().execute(task);
+        }
+    }
+
+    /** As {@link #onLoop}, after a delay. The task also runs if the connection has ended. */
+    void after(long nanos, Runnable task) {
+        if (!channel.eventLoop().isShuttingDown()) {
+            channel.eventLoop().schedule(task, nanos, TimeUnit.NANOSECONDS);
         }
     }
 
@@ -467,7 +491,10 @@ public final class ReplicaLink implements Follower, ReplicaProgress {
      * @param always whether a write is safe at the replica only when it is on its disk
      */
     void acknowledge(long offset, long fsynced, boolean always) {
-        ackedOffset = Math.max(ackedOffset, offset);
+        if (offset > ackedOffset) {
+            ackedOffset = offset;
+            speed.advanced(offset, replicas.offset(), waitingBytes() > 0, replicas.nanos());
+        }
         fsyncedOffset = Math.max(fsyncedOffset, fsynced);
         safeOffset = Math.max(safeOffset, always ? fsynced : offset);
         syncsEachWrite = always;

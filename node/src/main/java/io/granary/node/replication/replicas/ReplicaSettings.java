@@ -4,9 +4,12 @@ import io.granary.node.config.BooleanSetting;
 import io.granary.node.config.Configuration;
 import io.granary.node.config.LongSetting;
 import io.granary.node.config.OutputBufferLimits;
+import io.granary.node.config.ReplicationBuffers;
 import io.granary.node.config.TextSetting;
+import io.granary.node.system.Machine;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /** The directives about replicas. */
 final class ReplicaSettings {
@@ -21,11 +24,17 @@ final class ReplicaSettings {
     private final LongSetting backlogSeconds;
     private final LongSetting goodWanted;
     private final LongSetting goodLagSeconds;
+    private final LongSetting throttleLagMs;
+    private final ReplicationBuffers buffers;
+    private final LongSupplier dataBytes;
     private final TextSetting outputLimits;
     private final TextSetting folder;
     private volatile OutputBufferLimits.Limit output;
 
-    ReplicaSettings(Configuration configuration) {
+    ReplicaSettings(Configuration configuration, LongSupplier dataBytes) {
+        this.dataBytes = dataBytes;
+        buffers = new ReplicationBuffers(configuration, Machine::memoryBytes);
+        throttleLagMs = configuration.number("repl-throttle-lag");
         diskless = configuration.flag("repl-diskless-sync");
         delaySeconds = configuration.number("repl-diskless-sync-delay");
         together = configuration.number("repl-diskless-sync-max-replicas");
@@ -43,8 +52,15 @@ final class ReplicaSettings {
         refreshOutput();
     }
 
-    private void refreshOutput() {
-        OutputBufferLimits.Limit limit = OutputBufferLimits.of(outputLimits.raw()).get(1);
+    /** Lets the default limits follow the memory. For one thread at a time. */
+    void fitBuffers() {
+        if (buffers.fit(dataBytes.getAsLong())) {
+            refreshOutput();
+        }
+    }
+
+    private synchronized void refreshOutput() {
+        OutputBufferLimits.Limit limit = OutputBufferLimits.of(outputLimits.value()).get(1);
         output = new OutputBufferLimits.Limit(
                 atLeastBacklog(limit.hard()), atLeastBacklog(limit.soft()), limit.softSeconds());
     }
@@ -79,6 +95,11 @@ final class ReplicaSettings {
     /** Whether small packets wait until earlier ones have arrived: the opposite of TCP_NODELAY. */
     boolean delaying() {
         return delaying.value();
+    }
+
+    /** How far a replica may be behind before writers wait; 0 for no limit. */
+    long throttleLagNanos() {
+        return TimeUnit.MILLISECONDS.toNanos(throttleLagMs.value());
     }
 
     long backlogBytes() {

@@ -22,6 +22,7 @@ final class ReplicaUpkeep {
     private final SyncCounts counts;
     private final Backlog backlog;
     private final GoodReplicas good;
+    private final WriteThrottle throttle;
     private final ProcessMemory memory;
     private final Clock clock;
     private final NodeLog log;
@@ -30,7 +31,7 @@ final class ReplicaUpkeep {
 
     ReplicaUpkeep(
             ReplicaLinks links, ReplicaSettings settings, StreamRequests requests, FullSyncs fullSyncs, SlowReplicas slow, SyncCounts counts,
-            Backlog backlog, GoodReplicas good, ProcessMemory memory, Clock clock, NodeLog log) {
+            Backlog backlog, GoodReplicas good, WriteThrottle throttle, ProcessMemory memory, Clock clock, NodeLog log) {
         this.links = links;
         this.settings = settings;
         this.requests = requests;
@@ -39,6 +40,7 @@ final class ReplicaUpkeep {
         this.counts = counts;
         this.backlog = backlog;
         this.good = good;
+        this.throttle = throttle;
         this.memory = memory;
         this.clock = clock;
         this.log = log;
@@ -47,10 +49,11 @@ final class ReplicaUpkeep {
 
     /** There are new bytes to send. Any thread may call this that holds no lock. For {@code first} see {@link LogSender#wake}. */
     void wake(boolean first) {
-        long backlogBytes = settings.backlogBytes();
+        // the backlog is kept in any case, so no limit is below it
+        long harmlessBytes = Math.min(settings.backlogBytes(), WriteThrottle.WAITING_BYTES_MIN);
         for (ReplicaLink link : links.all()) {
-            // the backlog is kept in any case, so no limit is below it
-            if (link.waitingBytes() > backlogBytes) {
+            if (link.waitingBytes() > harmlessBytes) {
+                throttle.check(link);
                 limit(link);
             }
             link.wake(first);
@@ -63,7 +66,7 @@ final class ReplicaUpkeep {
         if (limit.hard() != 0 && waiting > limit.hard()) {
             dropIfSlow(link, limit);
         }
-        if (!link.isGone() && memory.refusesChanges(waiting) && link.drop()) {
+        if (waiting > settings.backlogBytes() && !link.isGone() && memory.refusesChanges(waiting) && link.drop()) {
             // a higher limit would not help, so the problem replica-slow must not learn of these bytes
             slow.dropped(link.name(), 0, clock.nanos());
             counts.tooSlow();
@@ -112,6 +115,7 @@ final class ReplicaUpkeep {
 
     private void everySecond() {
         seconds++;
+        settings.fitBuffers();
         if (seconds % settings.pingSeconds() == 0 && !links.isEmpty()) {
             requests.ping();
         }

@@ -71,7 +71,7 @@ public final class Replicas {
         this.clock = clock;
         this.log = log;
         this.allocator = allocator;
-        settings = new ReplicaSettings(configuration);
+        settings = new ReplicaSettings(configuration, keyspace::usedMemory);
         links = new ReplicaLinks(clock);
         levels = new ReplicaLevels(links, history.features(), keyspace, log);
         databases = new ReplicaDatabases(links, history.databases(), keyspace, log);
@@ -85,7 +85,8 @@ public final class Replicas {
         awaited = new AwaitedReplica(history, backlog, settings, clock);
         partialSyncs = new PartialSyncs(history, log);
         fullSyncs = new FullSyncs(this, snapshots, ids::randomName);
-        upkeep = new ReplicaUpkeep(links, settings, requests, fullSyncs, slow, counts, backlog, good, condition.processMemory(), clock, log);
+        upkeep = new ReplicaUpkeep(links, settings, requests, fullSyncs, slow, counts, backlog, good,
+                new WriteThrottle(history, settings, condition, counts, clock), condition.processMemory(), clock, log);
         history.onMore(this::streamed);
         snapshots.onEnd(fullSyncs::look);
         keyspace.onFlush(database -> {
@@ -124,6 +125,11 @@ public final class Replicas {
     /** The connected replicas, in the order in which they have connected. Continuous backups are not among them. */
     public List<ReplicaLink> links() {
         return List.of(links.replicas());
+    }
+
+    /** How many bytes may wait for a replica. */
+    public OutputBufferLimits.Limit outputLimit() {
+        return settings.output();
     }
 
     /** How many bytes may wait for a distant replica; null if none is connected. */

@@ -1,5 +1,6 @@
 package io.granary.node.replication.replicas;
 
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Counts syncs and sent bytes since the start of the node or CONFIG RESETSTAT. */
@@ -11,6 +12,7 @@ public final class SyncCounts {
     private final LongAdder partialRefused = new LongAdder();
     private final LongAdder sentBytes = new LongAdder();
     private final LongAdder tooSlow = new LongAdder();
+    private final LongAdder throttledNanos = new LongAdder();
 
     /** The number of requested full syncs. */
     public long full() {
@@ -42,6 +44,11 @@ public final class SyncCounts {
         return tooSlow.sum();
     }
 
+    /** For how long writes had to wait for replicas that were behind. */
+    public long throttledMs() {
+        return TimeUnit.NANOSECONDS.toMillis(throttledNanos.sum());
+    }
+
     /** Sets all counts to zero. */
     public void reset() {
         full.reset();
@@ -50,6 +57,7 @@ public final class SyncCounts {
         partialRefused.reset();
         sentBytes.reset();
         tooSlow.reset();
+        throttledNanos.reset();
     }
 
     void fullBegun(ReplicaCapabilities terms) {
@@ -69,6 +77,10 @@ public final class SyncCounts {
 
     void tooSlow() {
         tooSlow.increment();
+    }
+
+    void throttled(long nanos) {
+        throttledNanos.add(nanos);
     }
 
     void sent(long bytes) {

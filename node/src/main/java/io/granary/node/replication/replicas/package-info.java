@@ -1,7 +1,7 @@
 /**
  * The replicas that follow this node: how they attach, what they are sent, and what is known of how far they are.
  * What is sent is read from the log on the replica's own event loop; a replica that does not read is dropped, and
- * never makes a writer wait.
+ * never makes a writer wait. Writers only slow down for a replica that advances ({@code WriteThrottle}).
  *
  * <p>The log ({@code ReplicationLog}) is a list of blocks outside the heap that all its readers share. A writer claims and
  * copies under a spin lock, with its slots' locks held; it never waits for a replica. A replica is a client whose session

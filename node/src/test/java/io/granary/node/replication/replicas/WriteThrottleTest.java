@@ -1,0 +1,121 @@
+package io.granary.node.replication.replicas;
+
+import static io.granary.node.replication.replicas.Primaries.info;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.granary.node.kit.LiveServer;
+import io.granary.node.problem.Reported;
+import io.granary.node.simulation.Simulated;
+import io.granary.slots.kit.Connection;
+import java.io.UncheckedIOException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+
+/** For which replicas a primary slows its writers down. */
+class WriteThrottleTest {
+
+    private static final int MB = 1 << 20;
+
+    /** A primary with a replica that applies a fixed number of bytes in each second. */
+    private static final class Shard implements AutoCloseable {
+
+        private static final int STEPS_IN_A_SECOND = 50;
+
+        final LiveServer primary;
+        final Connection client;
+        private final TestReplica replica;
+        private final AtomicLong applied = new AtomicLong();
+
+        Shard(int bytesInASecond, boolean backup, String... directives) {
+            primary = Primaries.start(LiveServer.Kind.GRANARY, directives);
+            client = primary.connect();
+            replica = TestReplica.to(primary.port()).introduced();
+            replica.ask("REPLCONF", "backup", backup ? "1" : "0");
+            applied.set(Long.parseLong(replica.ask("PSYNC", "?", "-1").split(" ")[2]));
+            replica.snapshot();
+            Thread.ofVirtual().start(() -> apply(bytesInASecond / STEPS_IN_A_SECOND));
+        }
+
+        private void apply(int stepBytes) {
+            try {
+                while (true) {
+                    replica.say("REPLCONF", "ACK", applied.toString());
+                    LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1) / STEPS_IN_A_SECOND);
+                    applied.addAndGet(replica.read(stepBytes).length());
+                }
+            } catch (UncheckedIOException _) {
+                // the test has ended
+            }
+        }
+
+        /** Writes up to 16 MB in a second. */
+        void write(int seconds) {
+            String value = "x".repeat(MB / 8);
+            for (long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds); System.nanoTime() - end < 0; ) {
+                long next = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(8);
+                assertThat(client.ask("SET", "key", value).text()).isEqualTo("OK");
+                LockSupport.parkNanos(next - System.nanoTime());
+            }
+        }
+
+        long behind() {
+            return Long.parseLong(info(client, "master_repl_offset")) - applied.get();
+        }
+
+        void assertOutrun() {
+            write(1);
+            assertThat(behind()).isGreaterThan(4 * MB);
+            assertThat(info(client, "repl_throttled_ms")).isEqualTo("0");
+        }
+
+        @Override
+        public void close() {
+            replica.close();
+            client.close();
+            primary.close();
+        }
+    }
+
+    @Simulated
+    void anAdvancingReplicaIsNotOutrun() {
+        try (Shard shard = new Shard(6 * MB, false)) {
+            shard.write(6);
+            assertThat(shard.behind()).isLessThan(4 * MB);
+            assertThat(shard.applied.get()).isGreaterThan(24 * MB);
+            assertThat(Long.parseLong(info(shard.client, "repl_throttled_ms"))).isBetween(1000L, 6000L);
+            assertThat(Reported.by(shard.primary.port())).extracting(Reported::code).contains("writes-throttled");
+            await().until(() -> Reported.by(shard.primary.port()).isEmpty());
+        }
+    }
+
+    @Simulated
+    void aVerySlowReplicaSlowsWritersOnlyToTheFloor() {
+        try (Shard shard = new Shard(MB / 16, false)) {
+            shard.write(3);
+            assertThat(shard.behind()).isBetween(11L * MB, 18L * MB);
+        }
+    }
+
+    @Simulated
+    void aReplicaThatDoesNotAdvanceSlowsNoClient() {
+        try (Shard shard = new Shard(0, false)) {
+            shard.assertOutrun();
+        }
+    }
+
+    @Simulated
+    void aBackupSlowsNoClient() {
+        try (Shard shard = new Shard(2 * MB, true)) {
+            shard.assertOutrun();
+        }
+    }
+
+    @Simulated
+    void theDirectiveTurnsTheThrottleOff() {
+        try (Shard shard = new Shard(2 * MB, false, "--repl-throttle-lag", "0")) {
+            shard.assertOutrun();
+        }
+    }
+}
