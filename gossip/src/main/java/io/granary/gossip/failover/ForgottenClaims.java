@@ -6,6 +6,7 @@ import io.granary.gossip.state.ClusterState;
 import io.granary.gossip.state.Node;
 import io.granary.slots.SlotSet;
 import java.util.List;
+import java.util.function.IntConsumer;
 
 /**
  * The claims of this node that others have returned during its {@link Recall}.
@@ -20,6 +21,7 @@ final class ForgottenClaims {
     private final ClusterState state;
     private final OwnRole role;
     private final StepDown stepDown;
+    private final IntConsumer arrived;
 
     /** The claims of other nodes in the nodes file. */
     private List<Claim> ofOthers = List.of();
@@ -32,10 +34,11 @@ final class ForgottenClaims {
     /** The save that has the last claim that this node has taken up; 0 if there is none. */
     private long generation;
 
-    ForgottenClaims(ClusterState state, OwnRole role, StepDown stepDown) {
+    ForgottenClaims(ClusterState state, OwnRole role, StepDown stepDown, IntConsumer arrived) {
         this.state = state;
         this.role = role;
         this.stepDown = stepDown;
+        this.arrived = arrived;
     }
 
     /** To be called while the state is that of the nodes file. */
@@ -67,7 +70,8 @@ final class ForgottenClaims {
             state.currentEpoch = Math.max(state.currentEpoch, epoch);
         }
         state.assign(slots, me);
-        state.open.importing.keySet().removeIf(slots::contains);
+        // perhaps no majority knows the claim, so that the source of an imported slot can still win it back
+        slots.forEach(arrived);
         generation = state.out.nextGeneration();
         state.changedDurably();
         if (!state.data.behind) {

@@ -14,6 +14,7 @@ import io.granary.gossip.state.RemoteGrants;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntConsumer;
 
 /**
  * How a node that has started again learns what its nodes file may lack, in a cluster with a write quorum.
@@ -48,11 +49,12 @@ public final class Recall {
     /** Since when a majority has answered; -1 if it has not. */
     private long majoritySinceMs = -1;
 
-    public Recall(ClusterState state, Messages messages, RemoteGrants grants, OwnRole role, StepDown stepDown) {
+    /** @param arrived ends the import of a slot that this node turns out to have claimed */
+    public Recall(ClusterState state, Messages messages, RemoteGrants grants, OwnRole role, StepDown stepDown, IntConsumer arrived) {
         this.state = state;
         this.messages = messages;
         this.grants = grants;
-        this.forgotten = new ForgottenClaims(state, role, stepDown);
+        this.forgotten = new ForgottenClaims(state, role, stepDown, arrived);
     }
 
     /** This node has started. */

@@ -127,12 +127,12 @@ public final class Gossip {
         this.role = new OwnRole(state, messages, manual);
         RemoteGrants known = new RemoteGrants(state);
         this.safety = new FailoverSafety(state, messages, known, higher);
-        this.recall = new Recall(state, messages, known, role, safety.stepDown());
+        this.unconfirmed = new UnconfirmedClaims(state, messages, safety.unresolved());
+        this.recall = new Recall(state, messages, known, role, safety.stepDown(), unconfirmed::arrived);
         this.split = new ShardSplit(state, messages);
         this.epochOrders = new EpochOrders(state, epochs, higher);
         this.election = new Election(state, messages, manual, role, safety.unresolved());
         this.migration = new ReplicaMigration(state, role);
-        this.unconfirmed = new UnconfirmedClaims(state, messages, safety.unresolved());
         IgnoredClaims ignoredClaims = new IgnoredClaims(state);
         this.absence = new AbsentSource(state);
         SlotClaims claims = new SlotClaims(state, messages, role, ignoredClaims, unconfirmed, known, absence);

@@ -260,6 +260,7 @@ final class Reception {
             Node predecessor = sender.primary;
             role(sender, header);
             slots(link, sender, header, predecessor);
+            sender.claimOnlyAnnounced = false;
             epochs.partFrom(sender, header.configEpoch());
             votes.heardFrom(sender);
             for (GossipEntry entry : heartbeat.gossip()) {

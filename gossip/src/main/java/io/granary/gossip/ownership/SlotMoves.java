@@ -172,6 +172,7 @@ public final class SlotMoves {
             state.open.migrating.remove(slot);
         }
         boolean wasMine = state.owner(slot) == state.myself;
+        node.claimOnlyAnnounced |= node == state.myself.primary && state.owner(slot) != node;
         state.assign(SlotSet.of(slot), node);
         if (wasMine && state.myself.slotCount() == 0 && state.settings.replicas().allowMigration()) {
             state.handOver.emptiedBy = node;

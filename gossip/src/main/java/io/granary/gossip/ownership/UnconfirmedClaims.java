@@ -80,6 +80,9 @@ public final class UnconfirmedClaims {
     /** The node has started: the age of the restored claims counts from now on. */
     public void started() {
         unconfirmed.replaceAll((_, each) -> new Arrival(each.source, state.nowMs, false));
+        if (state.myself.primary != null) {
+            state.myself.primary.claimOnlyAnnounced = !unconfirmed.isEmpty();
+        }
     }
 
     /** The slots to store, by the node from which they came. */
@@ -92,7 +95,7 @@ public final class UnconfirmedClaims {
     }
 
     /** This shard owns a slot now. Ends its import, and returns whether there was one. */
-    boolean arrived(int slot) {
+    public boolean arrived(int slot) {
         Node source = state.open.importing.remove(slot);
         if (source != null) {
             unconfirmed.put(slot, new Arrival(source, state.nowMs, false));

@@ -270,7 +270,9 @@ public final class Messages {
 
     /** Tells a node who owns slots that it believes to be its own. */
     public void update(Link link, Node owner) {
-        sender.send(link, new BusMessage.Update(headers.next(), owner.configEpoch, owner.id, claimsOf(owner)));
+        if (!owner.claimOnlyAnnounced) {
+            sender.send(link, new BusMessage.Update(headers.next(), owner.configEpoch, owner.id, claimsOf(owner)));
+        }
     }
 
     /** Tells a node the claims that it does not know. Returns whether there were any. */

@@ -62,6 +62,12 @@ public final class Node {
     /** The config epoch of the last node with the same shard ID that has taken slots from the node; 0 if this process has seen none. */
     public long succeededEpoch;
 
+    /**
+     * Whether the node has a slot here that only its replication stream has announced. It may have ended before it claimed the slot. If
+     * this replica passed the claim on, the source would give up a slot that no node claims. The node's next heartbeat ends the doubt.
+     */
+    public boolean claimOnlyAnnounced;
+
     /** When this node sent the ping that the node has not answered yet; 0 if there is none. */
     public long pingSentMs;
 

@@ -1,5 +1,7 @@
 package io.granary.gossip.machine;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.granary.gossip.BusMessage;
 import io.granary.gossip.ClusterView;
 import io.granary.gossip.GossipSettings;
@@ -8,6 +10,7 @@ import io.granary.gossip.NodeId;
 import io.granary.gossip.NodeView;
 import io.granary.gossip.OperatorRequest;
 import io.granary.gossip.Output;
+import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.nodesfile.NodesFile;
 import io.granary.gossip.wire.BusDecoder;
 import io.granary.gossip.wire.BusEncoder;
@@ -255,6 +258,17 @@ public final class Neighbourhood {
         }
         pass(3000);
         return members;
+    }
+
+    /** Starts a machine that follows a primary, and is in sync with it. */
+    public Machine replicaOf(Machine primary) {
+        Machine replica = machine();
+        meet(replica, primary);
+        pass(1000);
+        assertEquals("OK", replica.ask(new OperatorRequest.Replicate(primary.id().hex(), false)));
+        replica.give(new Input.Replicated(new ReplicationStatus(100, 0, true, true)));
+        pass(1000);
+        return replica;
     }
 
     public static int[] share(int part, int parts) {

@@ -21,22 +21,13 @@ final class SourceShardTest {
     private final Machine source = primaries.get(0);
     private final Machine target = primaries.get(1);
 
-    private Machine replicaOf(Machine primary) {
-        Machine replica = hood.machine();
-        hood.meet(replica, primary);
-        hood.pass(1000);
-        assertEquals("OK", replica.ask(new OperatorRequest.Replicate(primary.id().hex(), false)));
-        hood.pass(1000);
-        return replica;
-    }
-
     private static String tellMigrating(Machine replica, Machine to) {
         return replica.ask(new OperatorRequest.FromPrimary(new OperatorRequest.SetSlotMigrating(SLOT, to.id().hex())));
     }
 
     @Test
     void aReplicaStoresAMoveToANodeThatItDoesNotKnowYet() {
-        Machine replica = replicaOf(source);
+        Machine replica = hood.replicaOf(source);
         Machine stranger = hood.machine();
         assertEquals("OK", tellMigrating(replica, stranger));
         replica.stop();
@@ -51,7 +42,7 @@ final class SourceShardTest {
 
     @Test
     void aReplicaConfirmsNoMoveWhileItsDiskIsFull() {
-        Machine replica = replicaOf(source);
+        Machine replica = hood.replicaOf(source);
         replica.diskFull = true;
         assertTrue(tellMigrating(replica, target).startsWith("ERR error saving"));
         assertTrue(tellMigrating(replica, target).startsWith("ERR error saving"));
@@ -62,8 +53,8 @@ final class SourceShardTest {
 
     @Test
     void aReplicaEndsAMoveToANodeThatIsNoLongerAPrimary() {
-        Machine replica = replicaOf(source);
-        Machine former = replicaOf(target);
+        Machine replica = hood.replicaOf(source);
+        Machine former = hood.replicaOf(target);
         tellMigrating(replica, former);
         replica.ask(new OperatorRequest.FromPrimary(new OperatorRequest.SetSlotNode(SLOT, former.id().hex(), false)));
         assertNull(replica.view.migratingTo(SLOT));

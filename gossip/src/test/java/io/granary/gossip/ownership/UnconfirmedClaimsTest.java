@@ -9,12 +9,15 @@ import io.granary.gossip.Input;
 import io.granary.gossip.NodeFlag;
 import io.granary.gossip.NodeId;
 import io.granary.gossip.OperatorRequest;
+import io.granary.gossip.ReplicaSettings;
 import io.granary.gossip.ReplicationStatus;
 import io.granary.gossip.machine.Neighbourhood;
 import io.granary.gossip.machine.Neighbourhood.Machine;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * An operator moves a slot with CLUSTER SETSLOT, and its source fails at the end of the move. There are five primaries, one of them
@@ -36,12 +39,7 @@ final class UnconfirmedClaimsTest {
         source = machines.get(0);
         target = machines.get(1);
         third = machines.get(2);
-        replica = hood.machine();
-        hood.meet(replica, source);
-        hood.pass(1000);
-        assertEquals("OK", replica.ask(new OperatorRequest.Replicate(source.id().hex(), false)));
-        replica.give(new Input.Replicated(new ReplicationStatus(100, 0, true, true)));
-        hood.pass(1000);
+        replica = hood.replicaOf(source);
         open();
     }
 
@@ -120,6 +118,51 @@ final class UnconfirmedClaimsTest {
         hood.heal();
         hood.pass(3000);
         assertTrue(replica.view.myself().configEpoch() > target.view.myself().configEpoch());
+        assertEquals(replica, ownerSeenBy(target));
+        assertEquals(List.of(), target.dropped, "all keys are here");
+        assertEquals(replica.id(), target.view.importingFrom(SLOT).id());
+    }
+
+    /** The source would give the slot up, and no node would claim it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReplicaPassesNoClaimOnThatItsPrimaryHasOnlyAnnounced(boolean restart) {
+        Machine listener = hood.replicaOf(target);
+        target.paused = true;
+        listener.ask(new OperatorRequest.FromPrimary(new OperatorRequest.SetSlotImporting(SLOT, source.id().hex())));
+        listener.ask(new OperatorRequest.FromPrimary(new OperatorRequest.SetSlotNode(SLOT, target.id().hex(), false)));
+        if (restart) {
+            listener.stop();
+            listener.start();
+        }
+        hood.pass(700);
+        target.paused = false;
+        hood.pass(3000);
+        hood.machines.forEach(each -> assertEquals(source, ownerSeenBy(each)));
+        assertEquals(source.id(), listener.view.importingFrom(SLOT).id());
+    }
+
+    /** The claim has reached only the target's replica, and not the target's disk. */
+    @Test
+    void aClaimThatTheTargetTakesUpAgainKeepsItsKeys() {
+        Machine listener = hood.replicaOf(target);
+        hood.isolate(target, listener);
+        byte[] file = target.disk;
+        close(target);
+        hood.pass(300);
+        target.disk = file;
+        for (Machine each : List.of(target, listener)) {
+            each.stop();
+            each.settings = each.settings.withReplicas(new ReplicaSettings(0, true, 1, false, 10_000, true, ""));
+        }
+        listener.start();
+        target.start();
+        hood.pass(1000);
+        assertEquals(target, ownerSeenBy(target));
+        third.ask(new OperatorRequest.BumpEpoch());
+        elect();
+        hood.heal();
+        hood.pass(3000);
         assertEquals(replica, ownerSeenBy(target));
         assertEquals(List.of(), target.dropped, "all keys are here");
         assertEquals(replica.id(), target.view.importingFrom(SLOT).id());
