@@ -159,7 +159,8 @@ public final class Lease {
             return Long.MIN_VALUE;
         }
         if (!me.isVoter()) {
-            return Long.MAX_VALUE;
+            // MIGRATE must not send keys that a successor may have moved
+            return state.isSource() && UnresolvedElections.bars(me, me.configEpoch) ? NO_PROMISE_MS : Long.MAX_VALUE;
         }
         if (state.failover.pausedOffset >= 0) {
             return toldMs;

@@ -165,14 +165,19 @@ public final class UnresolvedElections {
     void tick() {
         Node me = state.myself;
         Elections mine = of(me);
-        if (!me.isVoter()) {
+        if (!mayHaveSuccessor(me)) {
             mine.bystanderAtMs = state.failover.standing ? 0 : state.nowMs;
         }
-        boolean settled = me.isVoter() ? state.storedConfigEpoch > me.contestedEpoch : mine.bystanderAtMs > mine.notedMs;
+        boolean settled = mayHaveSuccessor(me) ? state.storedConfigEpoch > me.contestedEpoch : mine.bystanderAtMs > mine.notedMs;
         if (me.contestedEpoch > 0 && settled && state.failover.succeeded == null) {
             settle(me);
         }
         state.contested().forEach(this::lookInto);
+    }
+
+    /** A source without slots must still find out whether a successor has moved its keys. */
+    private boolean mayHaveSuccessor(Node node) {
+        return node.isVoter() || node == state.myself && state.isSource();
     }
 
     /**
@@ -180,7 +185,7 @@ public final class UnresolvedElections {
      * bystanders. Only its own answer settles the contest of a node without slots, so its successor is not asked for as long as it is down.
      */
     private void lookInto(Node contested) {
-        if (!contested.isVoter()) {
+        if (!mayHaveSuccessor(contested)) {
             ask(contested);
             return;
         }

@@ -166,6 +166,11 @@ public final class ClusterState {
         return null;
     }
 
+    /** Whether this node is a primary that moves a slot away key by key. It may have keys even if it has lost all its slots. */
+    public boolean isSource() {
+        return myself.isPrimary() && !open.migrating.isEmpty();
+    }
+
     /** A node is a primary, or a replica, from now on. */
     public void becomes(Node node, NodeFlag role) {
         node.flags.remove(NodeFlag.PRIMARY);

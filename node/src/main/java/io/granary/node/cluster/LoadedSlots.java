@@ -43,7 +43,7 @@ final class LoadedSlots {
         List<Integer> unassigned = new ArrayList<>();
         List<CompletableFuture<Output.Answer>> answers = new ArrayList<>();
         for (int slot = 0; slot < Slot.COUNT && !view.myself().is(NodeFlag.REPLICA); slot++) {
-            if (keyspace.sizeOfSlot(slot) == 0 || view.isMine(slot) || view.importingFrom(slot) != null || changesHands(view, slot)
+            if (keyspace.sizeOfSlot(slot) == 0 || view.isMine(slot) || changesHands(view, slot)
                     || keyspace.hidden().contains(slot) || lost.test(slot)) {
                 continue;
             }
@@ -73,7 +73,7 @@ final class LoadedSlots {
 
     /** Whether the keys belong to a slot migration. The end of the migration decides about them. */
     private static boolean changesHands(ClusterView view, int slot) {
-        return view.handOvers().kept().contains(slot)
+        return view.importingFrom(slot) != null || view.migratingTo(slot) != null || view.handOvers().kept().contains(slot)
                 || view.handOvers().imports().stream().anyMatch(each -> each.slots().contains(slot));
     }
 }

@@ -144,24 +144,68 @@ class InterruptedKeyMoveTest {
     @Simulated
     void aReplacedSourceGivesUpItsKeysIfItsSuccessorHasLeftTheShard() throws IOException {
         DurableNode source = interruptMoveOfLastSlot(true);
-        DurableNode successor = cluster.nodes().getLast();
-        cluster.await("RN is elected", () -> successor.view().isMine(SLOT));
-        move = new KeyByKeyMove(cluster, successor, p2);
-        cluster.await("the move ends", () -> !successor.view().myself().isPrimary() || move.ends());
-        cluster.await("RN follows P2", () -> !successor.view().myself().isPrimary());
+        finishAtSuccessor();
         source.start();
-        cluster.await("N follows P2", () -> !source.view().myself().isPrimary());
+        awaitDemotionOf(source);
+    }
+
+    @Simulated
+    void aReplacedSourceGivesUpItsKeysIfItHearsItsSuccessorOnlyAfterASecondStart() throws IOException {
+        DurableNode source = interruptMoveOfLastSlot(true);
+        DurableCluster.fail(List.of(finishAtSuccessor()), false);
+        source.start();
+        cluster.await("N has lost the slot", () -> !source.view().isMine(SLOT));
+        Pause.ms(2 * Sweep.NODE_TIMEOUT_MS);
+        assertThat(new KeyByKeyMove(cluster, source, p2).moves(SOME)).as("N sends old values").isFalse();
+        DurableCluster.fail(List.of(source), false);
+        cluster.startAllBut(List.of());
+        cluster.await("N has no keys", () -> source.ask("DBSIZE").equals("0"));
         writers.checkWholeCluster();
     }
 
     @Simulated
+    void aReplacedSourceGivesUpItsKeysIfItsSuccessorWasRemoved() throws IOException {
+        DurableNode source = interruptMoveOfLastSlot(true);
+        DurableNode successor = finishAtSuccessor();
+        DurableCluster.fail(List.of(successor), false);
+        assertThat(cluster.forgets(successor)).isTrue();
+        source.start();
+        awaitDemotionOf(source);
+    }
+
+    @Simulated
     void aSourceThatWasOnlyAbsentKeepsItsKeysIfTheTargetClaimsTooEarly() throws IOException {
+        assertThatAnEarlyClaimLeavesTheKeysOf(interruptMoveOfLastSlot(false));
+    }
+
+    @Simulated
+    void aSourceKeepsItsKeysIfItsReplicaHasLeftWithoutAnElection() throws IOException {
         DurableNode source = interruptMoveOfLastSlot(false);
+        assertThat(cluster.follows(cluster.nodes().getLast(), cluster.p3)).isTrue();
+        assertThatAnEarlyClaimLeavesTheKeysOf(source);
+    }
+
+    private void assertThatAnEarlyClaimLeavesTheKeysOf(DurableNode source) {
         cluster.await("P2 claims the slot", () -> KeyByKeyMove.sets(p2, "NODE", p2));
         source.start();
         Pause.ms(LONG_MS);
         assertThat(source.view().myself().isPrimary()).isTrue();
         assertThat(source.ask("CLUSTER", "COUNTKEYSINSLOT", Integer.toString(SLOT))).isNotEqualTo("0");
+    }
+
+    /** Returns the successor RN, which has joined the shard of P2. */
+    private DurableNode finishAtSuccessor() {
+        DurableNode successor = cluster.nodes().getLast();
+        cluster.await("RN is elected", () -> successor.view().isMine(SLOT));
+        move = new KeyByKeyMove(cluster, successor, p2);
+        cluster.await("the move ends", () -> !successor.view().myself().isPrimary() || move.ends());
+        cluster.await("RN follows P2", () -> !successor.view().myself().isPrimary());
+        return successor;
+    }
+
+    private void awaitDemotionOf(DurableNode source) throws IOException {
+        cluster.await("N follows P2", () -> !source.view().myself().isPrimary());
+        writers.checkWholeCluster();
     }
 
     /** Returns the source N, which is down. Its replica RN is the newest node. */
